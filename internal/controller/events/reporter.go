@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/kube/event"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/run"
 )
 
 // Event reasons.
@@ -42,7 +43,7 @@ type Config struct {
 // Reporter turns controller state into Events. It is safe for concurrent use.
 type Reporter struct {
 	c    Config
-	wake chan struct{} // capacity 1; tells Run that the maps below may have changed
+	wake run.Signal // tells Run that the maps below may have changed
 
 	mu          sync.Mutex
 	quarantined map[object.Key]string // replaced, never modified
@@ -60,7 +61,7 @@ func New(c Config) *Reporter {
 	if c.Record == nil {
 		c.Record = func(event.Event) {}
 	}
-	return &Reporter{c: c, wake: make(chan struct{}, 1), invalid: map[object.Key]invalidObject{}}
+	return &Reporter{c: c, wake: run.NewSignal(), invalid: map[object.Key]invalidObject{}}
 }
 
 // Warn emits a Warning Event about an object.
@@ -90,7 +91,7 @@ func (r *Reporter) SetQuarantined(messages map[object.Key]string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.quarantined = messages
-	r.notify()
+	r.wake.Send()
 }
 
 // Observe tracks which MeshConfigs and GatewayParameters are invalid.
@@ -108,14 +109,7 @@ func (r *Reporter) Observe(changes []object.Change) {
 				APIVersion: configv1.GroupVersion().String(), Kind: string(c.Key.Kind), Namespace: c.Key.Namespace, Name: c.Key.Name, UID: c.UID,
 			}}
 		}
-		r.notify()
-	}
-}
-
-func (r *Reporter) notify() {
-	select {
-	case r.wake <- struct{}{}:
-	default: // a wake-up is already pending
+		r.wake.Send()
 	}
 }
 

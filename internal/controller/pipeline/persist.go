@@ -31,10 +31,7 @@ func (p *Pipeline) Save() {
 	if !p.restored {
 		return
 	}
-	select {
-	case p.unsaved <- struct{}{}:
-	default: // a write is already pending
-	}
+	p.unsaved.Send()
 }
 
 // persist saves the quarantine entries in the background whenever they change, until ctx is done.

@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
@@ -117,7 +118,7 @@ type Config struct {
 type Pipeline struct {
 	c Config
 
-	unsaved  chan struct{}                  // capacity 1; tells persist to write the store
+	unsaved  run.Signal                     // tells persist to write the store
 	findings atomic.Pointer[sharedFindings] // written only while mu is held
 
 	mu        sync.Mutex // serializes access to the graph and guards the fields below
@@ -151,7 +152,7 @@ func New(c Config) (*Pipeline, error) {
 		c.Retry = time.Second
 	}
 	p := &Pipeline{
-		c: c, unsaved: make(chan struct{}, 1), objects: map[object.Key]object.Object{},
+		c: c, unsaved: run.NewSignal(), objects: map[object.Key]object.Object{},
 		current: map[scope.Scope]map[resource.Name]*resource.Resource{}, rejected: map[resource.Name]bool{}, messages: map[object.Key]string{},
 	}
 	p.peers = map[string]quarantine.Findings{}
@@ -438,10 +439,7 @@ func (p *Pipeline) syncQuarantine() {
 	}
 	if !maps.Equal(entries, p.persisted) {
 		p.persisted = entries
-		select {
-		case p.unsaved <- struct{}{}:
-		default: // the pending write will include this change
-		}
+		p.unsaved.Send()
 	}
 }
 

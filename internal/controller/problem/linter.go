@@ -41,7 +41,7 @@ type LinterConfig struct {
 // for an analysis. It is safe for concurrent use.
 type Linter struct {
 	c    LinterConfig
-	wake chan struct{} // capacity 1
+	wake run.Signal
 
 	listing  sync.Mutex // held during an analysis, and acquired before mu
 	warnings []Entry
@@ -56,7 +56,7 @@ type Linter struct {
 
 // NewLinter returns a Linter without objects.
 func NewLinter(c LinterConfig) *Linter {
-	return &Linter{c: c, wake: make(chan struct{}, 1), objects: map[object.Key]object.Object{}, foreign: map[string][]*foreign.Object{}}
+	return &Linter{c: c, wake: run.NewSignal(), objects: map[object.Key]object.Object{}, foreign: map[string][]*foreign.Object{}}
 }
 
 // Observe applies changes to the supported objects.
@@ -97,10 +97,7 @@ func (l *Linter) update(change func()) {
 	defer l.mu.Unlock()
 	change()
 	l.stale = true
-	select {
-	case l.wake <- struct{}{}:
-	default: // a pass is already pending
-	}
+	l.wake.Send()
 }
 
 // Run records new and resolved warnings in the journal until ctx is done.

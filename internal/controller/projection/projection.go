@@ -23,6 +23,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/kube/configmap"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 )
 
 // DefaultPause is the minimum time between writes. Changes in between are batched.
@@ -80,8 +81,8 @@ type Result struct {
 // Engine keeps the ConfigMap in sync with the MeshConfigs. Only one replica runs it at a time.
 type Engine struct {
 	c       Config
-	at      object.Key    // the ConfigMap
-	wake    chan struct{} // capacity 1: there may be something to write
+	at      object.Key // the ConfigMap
+	wake    run.Signal // there may be something to write
 	metrics *metrics
 
 	mu       sync.Mutex // guards the fields below; not held during API calls
@@ -116,7 +117,7 @@ func New(c Config) (*Engine, error) {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	e := &Engine{
-		c: c, at: object.Key{Kind: object.ConfigMap, Namespace: c.Namespace, Name: c.Name}, wake: make(chan struct{}, 1),
+		c: c, at: object.Key{Kind: object.ConfigMap, Namespace: c.Namespace, Name: c.Name}, wake: run.NewSignal(),
 		metrics: newMetrics(), entries: map[string]*entry{}, results: map[object.Key]Result{},
 	}
 	if c.Registerer != nil {
@@ -134,7 +135,7 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 	defer e.mu.Unlock()
 	if complete && !e.complete {
 		e.complete, e.changed = true, true
-		e.notify()
+		e.wake.Send()
 	}
 	for _, c := range changes {
 		switch {
@@ -145,7 +146,7 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 		default:
 			continue
 		}
-		e.notify()
+		e.wake.Send()
 	}
 }
 
@@ -183,13 +184,5 @@ func (e *Engine) Seen(k object.Key, o object.Object) {
 		return
 	}
 	e.stale = true // if this version merely predates the last write, it costs one extra read
-	e.notify()
-}
-
-// notify wakes Run.
-func (e *Engine) notify() {
-	select {
-	case e.wake <- struct{}{}:
-	default: // a wake-up is pending and will see this too
-	}
+	e.wake.Send()
 }

@@ -92,7 +92,7 @@ func (e *Engine) start() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.stale, e.changed = true, true
-	e.notify()
+	e.wake.Send()
 }
 
 // stop discards the cached ConfigMap and withdraws all results, which only the leader can know.

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 )
 
@@ -56,7 +57,7 @@ type Log struct {
 	journal  *journal.Journal
 	now      func() time.Time
 
-	wake chan struct{} // capacity 1; signals a call to SetRejected
+	wake run.Signal // signals a call to SetRejected
 
 	mu          sync.Mutex // guards the fields below
 	open        []open     // oldest first
@@ -68,7 +69,7 @@ type Log struct {
 
 // New returns a Log that writes to j.
 func New(p Progress, j *journal.Journal, now func() time.Time) *Log {
-	return &Log{progress: p, journal: j, now: now, wake: make(chan struct{}, 1), candidates: map[object.Key]bool{}}
+	return &Log{progress: p, journal: j, now: now, wake: run.NewSignal(), candidates: map[object.Key]bool{}}
 }
 
 // Record adds a newly published batch to the log.
@@ -148,10 +149,7 @@ func (l *Log) SetRejected(quarantined map[object.Key]string, rejected map[resour
 	l.mu.Lock()
 	l.quarantined, l.rejected = quarantined, rejected
 	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default: // a wake-up is already pending
-	}
+	l.wake.Send()
 }
 
 // quarantinedAmong returns the quarantined objects in a sorted list. The caller holds mu.

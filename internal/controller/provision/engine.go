@@ -71,7 +71,7 @@ type Engine struct {
 	services  coreclient.ServicesGetter
 	objects   dynamic.Interface
 	inventory *inventory.Inventory
-	wake      chan struct{} // capacity 1: something changed
+	wake      run.Signal // something changed
 
 	mu       sync.Mutex // guards this group of fields; not held during API calls
 	complete bool       // the initial sync is done
@@ -124,11 +124,11 @@ func New(c Config) (*Engine, error) {
 		return nil, fmt.Errorf("create dynamic client: %w", err)
 	}
 	e := &Engine{
-		c: c, services: services, objects: objects, wake: make(chan struct{}, 1), retry: backoff.Exact(c.Retry, maxRetry),
+		c: c, services: services, objects: objects, wake: run.NewSignal(), retry: backoff.Exact(c.Retry, maxRetry),
 		desired: map[key.Name]*infra.Spec{}, seen: map[key.Name]*corev1.Service{}, ready: map[key.Name]map[string]bool{}, trust: map[string]bool{},
 		built: map[key.Name]built{}, applied: map[inventory.Key]applied{}, dropped: map[key.Name]string{}, problems: map[key.Name]condition.Problem{},
 	}
-	e.inventory, err = inventory.New(inventory.Config{Client: c.Client, Namespaces: c.Namespaces, Changed: e.notify, Log: c.Log})
+	e.inventory, err = inventory.New(inventory.Config{Client: c.Client, Namespaces: c.Namespaces, Changed: e.wake.Send, Log: c.Log})
 	return e, err
 }
 
@@ -148,7 +148,7 @@ func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Spec
 		case object.ConfigMap:
 			if at.Name == workload.TrustConfigMap && (c.Object != nil) != e.trust[at.Namespace] {
 				e.trust[at.Namespace] = c.Object != nil
-				e.notify()
+				e.wake.Send()
 			}
 		default:
 		}
@@ -161,7 +161,7 @@ func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Spec
 		}
 	}
 	if len(wanted) > 0 || complete && !e.complete {
-		e.notify()
+		e.wake.Send()
 	}
 	e.complete = e.complete || complete
 }
@@ -180,7 +180,7 @@ func (e *Engine) observeService(at key.Name, o object.Object) {
 		delete(e.seen, at)
 	}
 	if old != nil && managed(old) || there && managed(now) || at.Namespace == e.c.Namespace || !there {
-		e.notify()
+		e.wake.Send()
 	}
 }
 
@@ -192,7 +192,7 @@ func (e *Engine) observeSlice(at key.Name, o object.Object) {
 		for of, slices := range e.ready { // small: only the Services of Gateways
 			if _, was := slices[at.Name]; was && of.Namespace == at.Namespace {
 				delete(slices, at.Name)
-				e.notify()
+				e.wake.Send()
 			}
 		}
 		return
@@ -206,7 +206,7 @@ func (e *Engine) observeSlice(at key.Name, o object.Object) {
 		e.ready[of] = map[string]bool{}
 	}
 	if e.ready[of][at.Name] != is {
-		e.notify()
+		e.wake.Send()
 	}
 	e.ready[of][at.Name] = is
 }
@@ -249,13 +249,5 @@ func (e *Engine) reportProblems(problems map[key.Name]condition.Problem) {
 	if !maps.Equal(problems, e.problems) {
 		e.problems = problems
 		e.c.OnProblems(maps.Clone(problems))
-	}
-}
-
-// notify wakes Run.
-func (e *Engine) notify() {
-	select {
-	case e.wake <- struct{}{}:
-	default: // a wake-up is pending and will see this too
 	}
 }

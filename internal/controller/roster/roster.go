@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/controller/quarantine"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/process/run"
 )
 
 // DefaultInterval is the default for Config.Interval.
@@ -66,7 +67,7 @@ type Config struct {
 // Roster tracks the other replicas. It is safe for concurrent use.
 type Roster struct {
 	c    Config
-	wake chan struct{} // capacity 1; SetPeers sends, Run receives
+	wake run.Signal // SetPeers sends, Run receives
 
 	mu    sync.Mutex // guards peers and their fields
 	peers map[ha.Endpoint]*peer
@@ -88,7 +89,7 @@ func New(c Config) (*Roster, error) {
 	}
 	c.Interval = cmp.Or(c.Interval, DefaultInterval)
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	r := &Roster{c: c, wake: make(chan struct{}, 1)}
+	r := &Roster{c: c, wake: run.NewSignal()}
 	if c.Registerer == nil {
 		return r, nil
 	}
@@ -116,10 +117,7 @@ func (r *Roster) SetPeers(list []ha.Peer) {
 	}
 	r.peers = peers
 	r.mu.Unlock()
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	r.wake.Send()
 	r.c.OnChange()
 }
 

@@ -37,7 +37,7 @@ func (e *Engine) Update(statuses []routing.Status) {
 		e.enqueue(en)
 	}
 	e.synced = true
-	signal(e.wake)
+	e.wake.Send()
 }
 
 // SetQuarantined replaces the set of quarantined objects. Each message explains the rejection and names the
@@ -85,7 +85,7 @@ func (e *Engine) SetLeader(leads bool) {
 		e.forceAll()
 	}
 	e.follower = !leads
-	signal(e.wake)
+	e.wake.Send()
 }
 
 // forceAll queues a write of every status. The caller holds mu.
@@ -140,7 +140,7 @@ func (e *Engine) ProxiesChanged() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.proxiesChanged = true
-	signal(e.wake)
+	e.wake.Send()
 }
 
 // RejectionsChanged reports that proxies have started or stopped rejecting the named resources.
@@ -163,13 +163,5 @@ func (e *Engine) enqueueRequiring(match func(routing.Requirement) bool) {
 		if slices.ContainsFunc(en.desired.Requirements, match) {
 			e.enqueue(en)
 		}
-	}
-}
-
-// signal sends on a channel of capacity 1, unless a signal is already pending.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

@@ -67,7 +67,7 @@ func (e *Engine) enqueueAt(en *entry, at time.Time) {
 		p = priorityIndirect
 	}
 	e.queue.add(item{entry: en, priority: p, rank: e.rank(en, now), notBefore: at})
-	signal(e.wake)
+	e.wake.Send()
 }
 
 // enqueueMinor queues a minor change to a MeshConfig. While proxies are starting, it waits up to
@@ -84,7 +84,7 @@ func (e *Engine) enqueueMinor(en *entry, c counts) {
 		at = later(at, since.Add(e.c.Grace))
 	}
 	e.queue.add(item{entry: en, priority: priorityMinor, rank: e.rank(en, since), notBefore: at})
-	signal(e.wake)
+	e.wake.Send()
 }
 
 // rank applies an object's head start to the time at which it was queued.

@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/condition"
 )
@@ -110,8 +111,8 @@ type Engine struct {
 	c         Config
 	metrics   *metrics
 	started   time.Time
-	wake      chan struct{} // signals that a new batch is needed
-	writeDone chan struct{} // signals that another write can start
+	wake      run.Signal // signals that a new batch is needed
+	writeDone run.Signal // signals that another write can start
 
 	// mu guards the fields below and all entries. It is never held while calling the Sink or the
 	// Observer.
@@ -182,7 +183,7 @@ func New(c Config) (*Engine, error) {
 		c.Now = time.Now
 	}
 	e := &Engine{
-		c: c, started: c.Now(), wake: make(chan struct{}, 1), writeDone: make(chan struct{}, 1),
+		c: c, started: c.Now(), wake: run.NewSignal(), writeDone: run.NewSignal(),
 		entries: map[object.Key]*entry{}, queue: newQueue(c.InFlight), unsettled: map[*entry]bool{}, notable: map[*entry]bool{},
 		scopes: map[scope.Scope]*trackedScope{}, added: map[object.Key]map[string]Addition{},
 		failureLog: rate.NewLimiter(rate.Every(failureLogInterval), 1),

@@ -84,7 +84,7 @@ func (e *Engine) execute(ctx context.Context, w write) {
 	en.inFlight = nil
 	// Failures count toward the rate limits, so that frequent edits do not multiply retries.
 	e.queue.done(en, now, wrote || err != nil)
-	signal(e.writeDone)
+	e.writeDone.Send()
 	if err != nil {
 		e.retry(ctx, w, err)
 		return
@@ -97,7 +97,7 @@ func (e *Engine) execute(ctx context.Context, w write) {
 		}
 	}
 	if e.queue.has(en) { // an event arrived during the write
-		signal(e.wake)
+		e.wake.Send()
 	}
 	e.forgetIfIdle(en)
 }

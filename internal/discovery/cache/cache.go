@@ -27,6 +27,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/run"
 )
 
 // Config configures a [Cache]. Zero fields take their defaults.
@@ -57,7 +58,7 @@ type Cache struct {
 	cfg Config
 
 	// rearm wakes Run when a deadline is added that precedes its current timer. Sends never block.
-	rearm chan struct{}
+	rearm run.Signal
 
 	mu        sync.Mutex // guards the fields below and all scopes, proxies and subscriptions
 	synced    bool
@@ -67,7 +68,7 @@ type Cache struct {
 	advanced  chan struct{}      // closed and replaced when mark or synced changes
 	scopes    map[scope.Scope]*scopeState
 	shared    *resource.Resource // included in every scope; may be nil
-	observers map[chan struct{}]struct{}
+	observers map[run.Signal]struct{}
 	feeds     map[*feed]struct{}
 	deleted   map[string]time.Time // UIDs passed to Forget, with the time of the call
 	throttle  throttle
@@ -109,10 +110,10 @@ func New(cfg Config) *Cache {
 	}
 	return &Cache{
 		cfg:       cfg,
-		rearm:     make(chan struct{}, 1),
+		rearm:     run.NewSignal(),
 		advanced:  make(chan struct{}),
 		scopes:    make(map[scope.Scope]*scopeState),
-		observers: make(map[chan struct{}]struct{}),
+		observers: make(map[run.Signal]struct{}),
 		feeds:     make(map[*feed]struct{}),
 		deleted:   make(map[string]time.Time),
 		throttle:  newThrottle(cfg.Rate, cfg.Burst, cfg.MaxDelay),
@@ -251,7 +252,7 @@ func (c *Cache) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.ClientSt
 // stops the notifications. Signals are coalesced. The channel starts out signaled, so that the
 // receiver also sees the initial state. Publish signals only for scopes that have remote proxies.
 func (c *Cache) Observe() (events <-chan struct{}, stop func()) {
-	ch := make(chan struct{}, 1)
+	ch := run.NewSignal()
 	ch <- struct{}{}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -265,10 +266,7 @@ func (c *Cache) Observe() (events <-chan struct{}, stop func()) {
 
 func (c *Cache) notifyObservers() {
 	for ch := range c.observers {
-		select {
-		case ch <- struct{}{}:
-		default:
-		}
+		ch.Send()
 	}
 }
 

@@ -81,10 +81,7 @@ func (c *Cache) arm(t time.Time) {
 		return
 	}
 	c.armed = t
-	select {
-	case c.rearm <- struct{}{}:
-	default:
-	}
+	c.rearm.Send()
 }
 
 func (c *Cache) armPending(p *proxy) {

@@ -3,6 +3,7 @@ package cache
 import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/process/run"
 )
 
 // feed collects the changes to this replica's own clients for one other replica. It is guarded by the
@@ -10,7 +11,7 @@ import (
 type feed struct {
 	started bool
 	dirty   map[clientKey]bool // true if the client's details changed too
-	changed chan struct{}      // capacity 1; sends never block
+	changed run.Signal
 }
 
 type clientKey struct {
@@ -22,7 +23,7 @@ type clientKey struct {
 // report, and each later call returns the clients that have changed since. changed is signaled when
 // there are any. The caller must call stop.
 func (c *Cache) Reports() (next func() fleet.Report, changed <-chan struct{}, stop func()) {
-	f := &feed{dirty: map[clientKey]bool{}, changed: make(chan struct{}, 1)}
+	f := &feed{dirty: map[clientKey]bool{}, changed: run.NewSignal()}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.feeds[f] = struct{}{}
@@ -41,10 +42,7 @@ func (c *Cache) report(p *proxy, details bool) {
 	key := clientKey{p.state.scope, p.peer.ID}
 	for f := range c.feeds {
 		f.dirty[key] = f.dirty[key] || details
-		select {
-		case f.changed <- struct{}{}:
-		default:
-		}
+		f.changed.Send()
 	}
 }
 

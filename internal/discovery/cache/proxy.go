@@ -8,6 +8,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 // maxDetail is the maximum number of bytes stored of Envoy's error for a rejected resource.
@@ -55,7 +56,7 @@ func (c *Cache) connect(a *scopeState, peer fleet.Peer, have snapshot.ClientStat
 		p.ports, p.status, p.rejectedAt = last.ports, last.status, last.rejectedAt
 		p.setRejected(last.rejected)
 	}
-	s := &Subscription{cache: c, state: a, proxy: p, wake: make(chan struct{}, 1)}
+	s := &Subscription{cache: c, state: a, proxy: p, wake: run.NewSignal()}
 	known := false
 	switch {
 	case have.Version == "":

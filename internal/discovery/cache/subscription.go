@@ -8,6 +8,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/run"
 )
 
 // mode determines how a subscription's next snapshot is computed.
@@ -30,7 +31,7 @@ type Subscription struct {
 
 	// wake (capacity 1) signals that Next may have a result. Only the goroutine that calls Next
 	// receives from it.
-	wake chan struct{}
+	wake run.Signal
 
 	// The fields below are guarded by the cache's mutex.
 	mode       mode
@@ -145,7 +146,7 @@ func (s *Subscription) Inventory(refs []snapshot.Ref) error {
 	s.mode, s.refs = fromInventory, refs
 	s.waiting = time.Time{}
 	s.cache.updateLag(s.proxy)
-	s.signal()
+	s.wake.Send()
 	return nil
 }
 
@@ -174,7 +175,7 @@ func (s *Subscription) Answer(a snapshot.Response) error {
 		s.inFlight, s.done = nil, of
 		s.base, s.version = of.seq, of.version
 		s.waiting = time.Time{}
-		s.signal()
+		s.wake.Send()
 	}
 	first := !s.proxy.acked
 	s.proxy.recordAnswer(of, a, s.cache.cfg.Now())
@@ -211,7 +212,7 @@ func (s *Subscription) Close() {
 		return
 	}
 	s.closed = true
-	s.signal()
+	s.wake.Send()
 	delete(s.state.subs, s)
 	if s.proxy.sub == s {
 		s.cache.disconnect(s.proxy)
@@ -222,7 +223,7 @@ func (s *Subscription) Close() {
 func (s *Subscription) supersede() {
 	s.superseded = true
 	delete(s.state.subs, s)
-	s.signal()
+	s.wake.Send()
 	if s.onSuperseded != nil {
 		s.onSuperseded()
 	}
@@ -243,13 +244,6 @@ func (s *Subscription) err() error {
 func (s *Subscription) startDeadline() {
 	s.waiting = s.cache.cfg.Now()
 	s.cache.arm(s.waiting.Add(s.cache.cfg.AckDeadline))
-}
-
-func (s *Subscription) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
 }
 
 func sameStatus(a, b fleet.Status) bool {

@@ -77,6 +77,6 @@ func (c *Cache) send(a *scopeState, now time.Time) {
 func (a *scopeState) wake() {
 	a.released = a.Seq()
 	for sub := range a.subs {
-		sub.signal()
+		sub.wake.Send()
 	}
 }

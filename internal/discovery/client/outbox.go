@@ -8,6 +8,7 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/run"
 )
 
 // sendSubscribe queues the stream's first message.
@@ -37,7 +38,7 @@ func (s *session) sendStatus(m *discoveryv1.NodeStatus) {
 // outbox holds at most one unsent message of each kind. This is sufficient because in the protocol a
 // newer ACK, NACK or status supersedes the previous one.
 type outbox struct {
-	wake chan struct{} // capacity 1; put sends, drain receives
+	wake run.Signal // put sends, drain receives
 
 	mu           sync.Mutex // guards the fields below
 	subscribe    *discoveryv1.ClientMessage
@@ -52,10 +53,7 @@ func (o *outbox) put(change func(*outbox)) {
 	o.mu.Lock()
 	change(o)
 	o.mu.Unlock()
-	select {
-	case o.wake <- struct{}{}:
-	default: // a wakeup is already pending
-	}
+	o.wake.Send()
 }
 
 // take removes and returns the queued messages in protocol order.

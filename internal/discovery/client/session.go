@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/model/snapshot"
+	"aether.io/aether/internal/process/run"
 )
 
 // sessionEvent is a notification from a session to the supervisor. A session emits connectedEvent,
@@ -64,7 +65,7 @@ type session struct {
 // newSession returns an unconnected session. config must require TLS 1.3 and verify the controller.
 // calls is optional gRPC instrumentation.
 func newSession(endpoint dial.Endpoint, config *tls.Config, calls stats.Handler) *session {
-	return &session{endpoint: endpoint, config: config, calls: calls, out: outbox{wake: make(chan struct{}, 1)}}
+	return &session{endpoint: endpoint, config: config, calls: calls, out: outbox{wake: run.NewSignal()}}
 }
 
 // run connects and reads until the stream ends or ctx is done. It calls emit for each event from a

@@ -25,6 +25,7 @@ import (
 	"aether.io/aether/internal/identity/clientconn"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 // Config configures a Source. Endpoint, TokenPath, BundlePath, TrustDomain and ServerID are required.
@@ -53,7 +54,7 @@ type Source struct {
 	endpoint dial.Endpoint
 	trust    *trust
 	clients  clientconn.Tracker // connections accepted with ServerTLS
-	renew    chan struct{}      // capacity 1; Renew sends, Run receives
+	renew    run.Signal         // Renew sends, Run receives
 
 	mu      sync.Mutex // guards the fields below
 	current *SVID
@@ -89,7 +90,7 @@ func New(cfg Config) (*Source, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Source{cfg: cfg, endpoint: endpoint.From(cfg.LocalAddr), renew: make(chan struct{}, 1), changed: make(chan struct{})}
+	s := &Source{cfg: cfg, endpoint: endpoint.From(cfg.LocalAddr), renew: run.NewSignal(), changed: make(chan struct{})}
 	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, now: cfg.Now, changed: s.notify}
 	if cfg.Registerer != nil {
 		err = cfg.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
@@ -212,12 +213,7 @@ func (s *Source) Failure() error {
 
 // Renew requests a new SVID without blocking. Repeated requests are rate-limited, and do not shorten
 // the backoff after a failure.
-func (s *Source) Renew() {
-	select {
-	case s.renew <- struct{}{}:
-	default: // a request is already pending
-	}
-}
+func (s *Source) Renew() { s.renew.Send() }
 
 // ClientTLS returns a mutual TLS configuration that presents the given SVID and accepts only the
 // controller's SPIFFE ID.

@@ -31,6 +31,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 // Subscription is one stream's view of its scope in the snapshot cache. Its methods are safe for
@@ -84,7 +85,7 @@ type Server struct {
 
 	cfg     Config
 	metrics *metrics
-	recheck chan struct{} // capacity 1; Recheck sends, Serve receives
+	recheck run.Signal    // Recheck sends, Serve receives
 	stopped chan struct{} // closed when the server starts to stop
 
 	denials   atomic.Pointer[deny.List] // nil until SetDenials is called
@@ -122,7 +123,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Tracer == nil {
 		cfg.Tracer = noop.NewTracerProvider().Tracer("")
 	}
-	s := &Server{cfg: cfg, recheck: make(chan struct{}, 1), stopped: make(chan struct{}), streams: make(map[*stream]struct{})}
+	s := &Server{cfg: cfg, recheck: run.NewSignal(), stopped: make(chan struct{}), streams: make(map[*stream]struct{})}
 	s.deniedLog.Interval = time.Second
 	s.metrics = newMetrics(cfg.Proxies)
 	if cfg.Registerer != nil {
@@ -154,12 +155,7 @@ func (s *Server) Stream(rpc grpc.BidiStreamingServer[discoveryv1.ClientMessage, 
 
 // Recheck schedules reauthorization of all streams without blocking. Call it whenever an input of the
 // Authorizer changes.
-func (s *Server) Recheck() {
-	select {
-	case s.recheck <- struct{}{}:
-	default:
-	}
-}
+func (s *Server) Recheck() { s.recheck.Send() }
 
 // recheckLoop closes streams that are no longer authorized after each Recheck call. It runs until ctx
 // is done.

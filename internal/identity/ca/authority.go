@@ -59,7 +59,7 @@ type Config struct {
 type Authority struct {
 	cfg     Config
 	ready   chan struct{} // closed by Run when the first CA is in use and published
-	wake    chan struct{} // capacity 1; requests an immediate refresh
+	wake    run.Signal    // requests an immediate refresh
 	issues  prometheus.Counter
 	clients clientconn.Tracker
 
@@ -107,7 +107,7 @@ func New(cfg Config) (*Authority, error) {
 	a := &Authority{
 		cfg:     cfg,
 		ready:   make(chan struct{}),
-		wake:    make(chan struct{}, 1),
+		wake:    run.NewSignal(),
 		view:    &view{},
 		changed: make(chan struct{}),
 		servers: map[svid.ID]*serverCertificate{},
@@ -148,12 +148,7 @@ func (a *Authority) Run(ctx context.Context) error {
 }
 
 // TriggerRefresh makes Run reload the CA and publish the trust bundle immediately. It does not block.
-func (a *Authority) TriggerRefresh() {
-	select {
-	case a.wake <- struct{}{}:
-	default: // a refresh is already pending
-	}
-}
+func (a *Authority) TriggerRefresh() { a.wake.Send() }
 
 // refresh reloads the CA and publishes the trust bundle. It publishes even if the reload fails.
 func (a *Authority) refresh(ctx context.Context) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 // pollInterval is how often Envoy's connections are counted while they close.
@@ -40,7 +41,7 @@ type Config struct {
 // Drain runs and tracks the drain of one proxy.
 type Drain struct {
 	c         Config
-	requested chan struct{} // signaled by Begin; capacity 1
+	requested run.Signal    // signaled by Begin
 	done      chan struct{} // closed on reaching Drained
 	gauge     prometheus.Gauge
 
@@ -59,7 +60,7 @@ func New(c Config) (*Drain, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	d := &Drain{c: c, requested: make(chan struct{}, 1), done: make(chan struct{}), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
+	d := &Drain{c: c, requested: run.NewSignal(), done: make(chan struct{}), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "aether_drain_phase", Help: "Drain phase of the proxy: 0 serving, 1 reporting not ready, 2 closing connections, 3 drained.",
 	})}
 	if c.Registerer != nil {
@@ -79,10 +80,7 @@ func (d *Drain) Begin() {
 	if before != Serving {
 		return
 	}
-	select {
-	case d.requested <- struct{}{}:
-	default: // unreachable: the state leaves Serving only once
-	}
+	d.requested.Send()
 }
 
 // State returns the drain's progress.

@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 // The Envoy clusters that export telemetry.
@@ -53,7 +54,7 @@ type Config struct {
 type Watch struct {
 	c       Config
 	gauge   prometheus.Gauge
-	changed chan struct{}
+	changed run.Signal
 	check   atomic.Pointer[fleet.Check] // nil while there is no result
 
 	// Only Run's goroutine uses these fields. The detectors are nil until the first poll.
@@ -68,7 +69,7 @@ func New(c Config) (*Watch, error) {
 	}
 	c.Interval, c.Confirm = cmp.Or(c.Interval, DefaultInterval), cmp.Or(c.Confirm, DefaultConfirm)
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	w := &Watch{c: c, changed: make(chan struct{}, 1), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
+	w := &Watch{c: c, changed: run.NewSignal(), gauge: prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "aether_telemetry_undelivered", Help: "1 while Envoy's telemetry does not reach the collector, otherwise 0. The telemetry check in /readyz gives the reason.",
 	})}
 	if c.Registerer != nil {
@@ -159,8 +160,5 @@ func (w *Watch) publish(c *fleet.Check) {
 		w.gauge.Set(0)
 		w.c.Log.Info("telemetry export has recovered or was disabled")
 	}
-	select {
-	case w.changed <- struct{}{}:
-	default:
-	}
+	w.changed.Send()
 }

@@ -35,12 +35,12 @@ func Socket(adminSocket string) string { return filepath.Join(filepath.Dir(admin
 type Monitor struct {
 	dial    func(context.Context) (net.Conn, error)
 	missed  atomic.Int64 // consecutive unanswered probes
-	changed chan struct{}
+	changed run.Signal
 }
 
 // New returns a Monitor for the probe socket at the given path.
 func New(socket string) *Monitor {
-	return &Monitor{changed: make(chan struct{}, 1), dial: func(ctx context.Context) (net.Conn, error) {
+	return &Monitor{changed: run.NewSignal(), dial: func(ctx context.Context) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", socket)
 	}}
 }
@@ -63,10 +63,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 			missed = m.missed.Load() + 1
 		}
 		if m.missed.Swap(missed) != missed {
-			select {
-			case m.changed <- struct{}{}:
-			default:
-			}
+			m.changed.Send()
 		}
 		return time.Now().Add(interval)
 	})

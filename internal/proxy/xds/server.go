@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/xds/lastgood"
 )
 
@@ -57,7 +58,7 @@ type Server struct {
 	opened    chan *stream        // to the loop, unbuffered
 	closed    chan *stream        // to the loop, unbuffered
 	inbox     chan fromEnvoy      // to the loop
-	changed   chan struct{}       // returned by Observe; capacity 1
+	changed   run.Signal          // returned by Observe
 	restored  chan struct{}       // closed once restoring has finished or failed
 	stopped   chan struct{}       // closed when the loop has ended
 
@@ -108,7 +109,7 @@ func New(cfg Config) (*Server, error) {
 		opened:    make(chan *stream),
 		closed:    make(chan *stream),
 		inbox:     make(chan fromEnvoy, 16),
-		changed:   make(chan struct{}, 1),
+		changed:   run.NewSignal(),
 		restored:  make(chan struct{}),
 		stopped:   make(chan struct{}),
 		image:     lastgood.NewImage(),
@@ -204,10 +205,7 @@ func (s *Server) observe(o resource.Observed) {
 	if same {
 		return
 	}
-	select {
-	case s.changed <- struct{}{}:
-	default: // a signal is already pending
-	}
+	s.changed.Send()
 }
 
 func equal(a, b resource.Observed) bool {

@@ -17,6 +17,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/crd"
@@ -53,7 +54,7 @@ type Directory struct {
 	disk       timeout.Config // set only by tests
 	onProgress func(done, of int)
 	onForeign  func(string, []*foreign.Object)
-	rewrite    chan struct{} // capacity 1; signaled by Rewrite
+	rewrite    run.Signal // signaled by Rewrite
 	log        *slog.Logger
 	now        func() time.Time
 }
@@ -102,17 +103,12 @@ func NewDirectory(cfg DirectoryConfig) (*Directory, error) {
 		position: filepath.Join(state, "source", "position.json"),
 		copies:   filepath.Join(state, "last-good"),
 		decoder:  manifest.NewDecoder(cfg.Validator),
-		log:      cfg.Log, now: cfg.Now, onProgress: cfg.Progress, onForeign: cfg.Foreign, rewrite: make(chan struct{}, 1),
+		log:      cfg.Log, now: cfg.Now, onProgress: cfg.Progress, onForeign: cfg.Foreign, rewrite: run.NewSignal(),
 	}, nil
 }
 
 // Rewrite schedules a write of all persisted state. Call it after the state directory was recreated.
-func (d *Directory) Rewrite() {
-	select {
-	case d.rewrite <- struct{}{}:
-	default: // a rewrite is already pending
-	}
-}
+func (d *Directory) Rewrite() { d.rewrite.Send() }
 
 // Run watches the directory and calls sink with each batch, from the calling goroutine. The first
 // batch has all objects. Changes that arrive while sink is busy are merged into one batch.

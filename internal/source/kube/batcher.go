@@ -9,6 +9,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source"
 )
@@ -17,7 +18,7 @@ import (
 // change per key, so its size is bounded by the number of objects.
 type batcher struct {
 	now       func() time.Time
-	wake      chan struct{} // capacity 1; signals that collect has work
+	wake      run.Signal // signals that collect has work
 	retention *retention
 	// referencesKnown is closed once every kind that references Secrets or ConfigMaps has been listed.
 	referencesKnown chan struct{}
@@ -44,7 +45,7 @@ type batcher struct {
 
 func newBatcher(epoch uint64, now func() time.Time) *batcher {
 	return &batcher{
-		now: now, wake: make(chan struct{}, 1), epochState: newEpochState(epoch), positions: map[string]uint64{}, applied: map[string]uint64{},
+		now: now, wake: run.NewSignal(), epochState: newEpochState(epoch), positions: map[string]uint64{}, applied: map[string]uint64{},
 		fresh:   map[watchKey]time.Time{},
 		watched: map[watchKey]bool{}, awaited: map[watchKey]bool{}, lists: map[object.Kind]uint64{}, failures: map[object.Kind]uint64{}, faults: map[string]bool{},
 		changes: map[object.Key]object.Change{}, problems: map[string]source.Problem{}, reported: true,
@@ -235,9 +236,4 @@ func (in *batcher) notify() {
 }
 
 // recheck wakes the goroutine that calls collect, without recording a change.
-func (in *batcher) recheck() {
-	select {
-	case in.wake <- struct{}{}:
-	default: // a wake-up is already pending
-	}
-}
+func (in *batcher) recheck() { in.wake.Send() }

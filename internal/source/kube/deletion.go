@@ -41,21 +41,13 @@ func (m *mirror) confirmDeletions(ctx context.Context, intact func(context.Conte
 			if retry.Wait(ctx) != nil {
 				return
 			}
-			m.requestConfirmation()
+			m.confirmWake.Send()
 			continue
 		}
 		retry.Reset()
 		if ok {
 			m.applyDeletions(pending)
 		}
-	}
-}
-
-// requestConfirmation wakes confirmDeletions without blocking.
-func (m *mirror) requestConfirmation() {
-	select {
-	case m.confirmWake <- struct{}{}:
-	default: // a wake-up is already pending
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/source"
 )
 
@@ -26,11 +27,11 @@ type epochState struct {
 	round      uint64        // incremented by each restore, to recognize reflectors from before it
 	roundEnded chan struct{} // closed when the round ends
 	restored   chan struct{} // closed and replaced when a restore is detected or another epoch is adopted
-	wake       chan struct{} // capacity 1; wakes runEpochSync
+	wake       run.Signal    // wakes runEpochSync
 }
 
 func newEpochState(epoch uint64) epochState {
-	return epochState{epoch: epoch, known: true, roundEnded: make(chan struct{}), restored: make(chan struct{}), wake: make(chan struct{}, 1)}
+	return epochState{epoch: epoch, known: true, roundEnded: make(chan struct{}), restored: make(chan struct{}), wake: run.NewSignal()}
 }
 
 func (e *epochState) announceRestore() {
@@ -70,7 +71,7 @@ func (in *batcher) beginRelist() (began bool) {
 	in.epochState.relisting, in.epochState.known = true, false
 	in.nextRound()
 	in.epochState.announceRestore()
-	in.requestEpochSync()
+	in.epochState.wake.Send()
 	return true
 }
 
@@ -82,14 +83,6 @@ func (in *batcher) nextRound() {
 	in.awaited = maps.Clone(in.watched)
 	clear(in.positions)
 	clear(in.applied)
-}
-
-// requestEpochSync wakes runEpochSync. The caller must hold mu.
-func (in *batcher) requestEpochSync() {
-	select {
-	case in.epochState.wake <- struct{}{}:
-	default: // a wake-up is already pending
-	}
 }
 
 // currentRound returns the current round and a channel that is closed when it ends.

@@ -7,6 +7,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/validate"
 )
@@ -22,7 +23,7 @@ type mirror struct {
 	batcher     *batcher
 	seen        func(object.Key, object.Object) // may be nil
 	lastGood    *lastGood
-	confirmWake chan struct{} // capacity 1; wakes confirmDeletions
+	confirmWake run.Signal // wakes confirmDeletions
 
 	mu      sync.Mutex                   // guards the fields below
 	objects map[object.Key]object.Object // trimmed objects, valid or not; updates to unused fields do not replace them
@@ -43,7 +44,7 @@ var (
 
 func newMirror(k kind, in *batcher, seen func(object.Key, object.Object), p *lastGood) *mirror {
 	return &mirror{
-		kind: k, batcher: in, seen: seen, lastGood: p, confirmWake: make(chan struct{}, 1),
+		kind: k, batcher: in, seen: seen, lastGood: p, confirmWake: run.NewSignal(),
 		objects: map[object.Key]object.Object{}, fallback: map[object.Key]object.Object{}, pending: map[object.Key]uint64{},
 	}
 }
@@ -192,7 +193,7 @@ func (m *mirror) remove(changes []object.Change, k object.Key) []object.Change {
 	}
 	m.number++
 	m.pending[k] = m.number
-	m.requestConfirmation()
+	m.confirmWake.Send()
 	return changes
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 )
 
@@ -21,7 +22,7 @@ const (
 // It is safe for concurrent use, and its mutex is taken after those of the mirrors and the batcher.
 type retention struct {
 	pinned func(object.Key) bool // objects that count as referenced; may be nil
-	wake   chan struct{}         // capacity 1; signals that an object is missing
+	wake   run.Signal            // signals that an object is missing
 
 	mu         sync.Mutex                  // guards the fields below
 	references map[object.Key][]object.Key // by referencing object
@@ -34,7 +35,7 @@ type retention struct {
 
 func newRetention() *retention {
 	return &retention{
-		wake: make(chan struct{}, 1), references: map[object.Key][]object.Key{}, referenced: map[object.Key]int{},
+		wake: run.NewSignal(), references: map[object.Key][]object.Key{}, referenced: map[object.Key]int{},
 		spare: map[object.Key]int{}, free: spareBytes, skipped: map[object.Key]uint64{}, missing: map[object.Key]uint64{},
 	}
 }
@@ -163,8 +164,5 @@ func (r *retention) updateMissing(k object.Key) {
 		return
 	}
 	r.missing[k] = at
-	select {
-	case r.wake <- struct{}{}:
-	default: // a wake-up is already pending
-	}
+	r.wake.Send()
 }

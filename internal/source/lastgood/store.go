@@ -68,7 +68,7 @@ type Config struct {
 // Store persists last good versions. It is safe for concurrent use.
 type Store struct {
 	c    Config
-	wake chan struct{} // capacity 1; signals that a write may be needed
+	wake run.Signal // signals that a write may be needed
 
 	mu       sync.Mutex // guards the fields below
 	versions map[object.Key]object.Object
@@ -88,7 +88,7 @@ func New(c Config) (*Store, error) {
 	if c.OnFault == nil {
 		c.OnFault = func(error) {}
 	}
-	return &Store{c: c, wake: make(chan struct{}, 1), versions: map[object.Key]object.Object{}, written: map[object.Key]bool{}}, nil
+	return &Store{c: c, wake: run.NewSignal(), versions: map[object.Key]object.Object{}, written: map[object.Key]bool{}}, nil
 }
 
 // Set records o as the last good version of an invalid object. A nil o removes the entry, once the
@@ -106,12 +106,7 @@ func (k *Store) Set(key object.Key, o object.Object) {
 
 // Notify schedules a check for unsaved changes. Call it when the key or the set of used objects may have
 // changed.
-func (k *Store) Notify() {
-	select {
-	case k.wake <- struct{}{}:
-	default: // a wake-up is already pending
-	}
-}
+func (k *Store) Notify() { k.wake.Send() }
 
 // Load returns the stored versions. It blocks until the ConfigMap has been read and, if there is
 // data, until the key is available. If some records are corrupt, it returns the others with an error.

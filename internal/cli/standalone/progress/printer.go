@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/process/child"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/statedir"
 )
 
@@ -49,12 +50,12 @@ type Printer struct {
 	pids          map[string]int       // latest PID, by process
 	ended         map[string]time.Time // when each process's exit was last reported
 
-	refresh chan struct{} // capacity 1; signals Watch that statuses may have changed
+	refresh run.Signal // signals Watch that statuses may have changed
 }
 
 // New returns a Printer. Startup lines show the time elapsed since this call.
 func New(c Config) *Printer {
-	return &Printer{c: c, began: time.Now(), problems: newProblemTracker(), down: map[string]bool{}, expectedExits: map[string]int{}, starts: map[string]int{}, pids: map[string]int{}, ended: map[string]time.Time{}, refresh: make(chan struct{}, 1)}
+	return &Printer{c: c, began: time.Now(), problems: newProblemTracker(), down: map[string]bool{}, expectedExits: map[string]int{}, starts: map[string]int{}, pids: map[string]int{}, ended: map[string]time.Time{}, refresh: run.NewSignal()}
 }
 
 // line is one line of JSON output.

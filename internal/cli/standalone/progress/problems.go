@@ -64,12 +64,7 @@ func (t *problemTracker) update(a statusResponse) []statusChange {
 }
 
 // requestRefresh wakes Watch without blocking.
-func (n *Printer) requestRefresh() {
-	select {
-	case n.refresh <- struct{}{}:
-	default: // a refresh is already pending
-	}
-}
+func (n *Printer) requestRefresh() { n.refresh.Send() }
 
 // refreshInterval is how often Watch polls for changes that have no event, such as a freed port or a
 // rejection by Envoy. If responses are slow, Watch polls less often, to use at most 1% of the time.

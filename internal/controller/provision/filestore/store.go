@@ -20,6 +20,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
 )
@@ -36,7 +37,7 @@ type Config struct {
 // Store holds the last parameters of every Gateway. It is safe for concurrent use.
 type Store struct {
 	c    Config
-	wake chan struct{} // capacity 1; tells Run to write the file
+	wake run.Signal // tells Run to write the file
 
 	mu       sync.Mutex // guards the fields below
 	entries  map[key.Name]served
@@ -57,7 +58,7 @@ func New(c Config) (*Store, error) {
 		return nil, errors.New("a Gateway parameter store needs a path and an OnFault callback")
 	}
 	return &Store{
-		c: c, wake: make(chan struct{}, 1), entries: map[key.Name]served{}, pending: map[key.Name]bool{}, restored: map[key.Name]bool{},
+		c: c, wake: run.NewSignal(), entries: map[key.Name]served{}, pending: map[key.Name]bool{}, restored: map[key.Name]bool{},
 	}, nil
 }
 
@@ -155,19 +156,12 @@ func (r *Store) Update(_ []object.Change, wanted map[key.Name]*infra.Spec, compl
 		r.restored = nil
 	}
 	if changed {
-		r.notify()
+		r.wake.Send()
 	}
 }
 
 // Rewrite schedules a write, for when the file may have been deleted.
-func (r *Store) Rewrite() { r.notify() }
-
-func (r *Store) notify() {
-	select {
-	case r.wake <- struct{}{}:
-	default: // a write is already pending
-	}
-}
+func (r *Store) Rewrite() { r.wake.Send() }
 
 // Run writes the file after each change until ctx is done. Changes not yet written by then are lost.
 func (r *Store) Run(ctx context.Context) error {

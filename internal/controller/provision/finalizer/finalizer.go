@@ -51,7 +51,7 @@ type Config struct {
 type Engine struct {
 	c       Config
 	classes dynamic.NamespaceableResourceInterface
-	wake    chan struct{} // capacity 1: something changed
+	wake    run.Signal // something changed
 
 	mu       sync.Mutex // guards the fields below; not held during API calls
 	ours     map[string]*gatewayv1.GatewayClass
@@ -77,7 +77,7 @@ func New(c Config) (*Engine, error) {
 		return nil, fmt.Errorf("create GatewayClass client: %w", err)
 	}
 	return &Engine{
-		c: c, classes: client.Resource(resource), wake: make(chan struct{}, 1),
+		c: c, classes: client.Resource(resource), wake: run.NewSignal(),
 		ours: map[string]*gatewayv1.GatewayClass{}, gateways: map[object.Key]string{},
 	}, nil
 }
@@ -109,10 +109,7 @@ func (e *Engine) Observe(changes []object.Change, complete bool) {
 	if !changed {
 		return
 	}
-	select {
-	case e.wake <- struct{}{}:
-	default: // a wake-up is pending and will see this too
-	}
+	e.wake.Send()
 }
 
 // Run adds and removes finalizers until ctx is done. It can be called again.

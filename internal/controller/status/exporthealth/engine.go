@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 )
 
@@ -71,7 +72,7 @@ type Config struct {
 type Engine struct {
 	c     Config
 	gauge prometheus.Gauge
-	wake  chan struct{}
+	wake  run.Signal
 
 	mu      sync.Mutex // guards the fields below
 	meshes  map[object.Key]*mesh
@@ -95,7 +96,7 @@ func New(c Config) (*Engine, error) {
 		return nil, errors.New("export health requires a proxy list and a condition callback")
 	}
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	e := &Engine{c: c, wake: make(chan struct{}, 1), meshes: map[object.Key]*mesh{}, gauge: prometheus.NewGauge(prometheus.GaugeOpts{
+	e := &Engine{c: c, wake: run.NewSignal(), meshes: map[object.Key]*mesh{}, gauge: prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "aether_telemetry_undelivered_proxies", Help: "Proxies connected to this replica whose telemetry does not reach the collector.",
 	})}
 	if c.Registerer != nil {
@@ -130,7 +131,7 @@ func (e *Engine) Update(statuses []routing.Status) {
 			m.observed, m.reported = old.observed, old.reported
 		}
 		e.meshes[s.Key] = m
-		e.signal()
+		e.wake.Send()
 	}
 }
 
@@ -153,20 +154,13 @@ func (e *Engine) Observe(changes []object.Change, synced bool) {
 	defer e.mu.Unlock()
 	if synced && e.bundle == (bundle{}) {
 		e.bundle = readBundle(ca, nil)
-		e.signal()
+		e.wake.Send()
 	}
 	for _, c := range changes {
 		if c.Key == ca {
 			e.bundle = readBundle(ca, c.Object)
-			e.signal()
+			e.wake.Send()
 		}
-	}
-}
-
-func (e *Engine) signal() {
-	select {
-	case e.wake <- struct{}{}:
-	default:
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/identity/spireapi"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 // ErrNone means that no valid certificate is available. The wrapping error gives the cause.
@@ -36,7 +37,7 @@ type Config struct {
 // Source holds the current certificate and roots. It is safe for concurrent use.
 type Source struct {
 	Config
-	changed chan struct{} // capacity 1; signals a new certificate or new roots
+	changed run.Signal // signals a new certificate or new roots
 
 	mu      sync.Mutex // guards the fields below
 	cert    *tls.Certificate
@@ -55,7 +56,7 @@ func New(c Config) (*Source, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	return &Source{Config: c, changed: make(chan struct{}, 1), lastErr: errors.New("the agent has not responded yet")}, nil
+	return &Source{Config: c, changed: run.NewSignal(), lastErr: errors.New("the agent has not responded yet")}, nil
 }
 
 // Certificate returns the newest certificate that has the server name. If there is none, or it has
@@ -120,10 +121,7 @@ func (w watcher) OnX509ContextUpdate(c *workloadapi.X509Context) {
 		return
 	}
 	w.Log.Info("webhook certificate from SPIRE", logkey.Identity, cert.Leaf.URIs[0].String(), logkey.NotAfter, cert.Leaf.NotAfter, logkey.Count, len(roots.Certificates()))
-	select {
-	case w.changed <- struct{}{}:
-	default: // a signal is already pending
-	}
+	w.changed.Send()
 }
 
 // OnX509ContextWatchError implements workloadapi.X509ContextWatcher.

@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 // writeDelay postpones disk writes, so that they do not compete with propagating the change.
@@ -31,8 +32,8 @@ type Writer struct {
 	journal      string // path of the record journal
 	copies       string // directory of saved copies
 	log          *slog.Logger
-	wake         chan struct{} // capacity 1; signaled by Notify
-	faultChanged chan struct{} // capacity 1; signals that Fault has changed
+	wake         run.Signal    // signaled by Notify
+	faultChanged run.Signal    // signals that Fault has changed
 	stop         chan struct{} // closed by Close
 	done         chan struct{} // closed when Run has returned
 
@@ -60,7 +61,7 @@ type WriterConfig struct {
 func NewWriter(cfg WriterConfig) *Writer {
 	w := &Writer{
 		journal: cfg.Journal, copies: cfg.Copies, lines: cfg.Lines, log: cfg.Log,
-		wake: make(chan struct{}, 1), faultChanged: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		wake: run.NewSignal(), faultChanged: run.NewSignal(), stop: make(chan struct{}), done: make(chan struct{}),
 		records: map[object.Key]Record{}, files: map[string][][]byte{}, all: map[object.Key]Record{},
 	}
 	if w.log == nil {
@@ -134,12 +135,7 @@ func (w *Writer) KeepOnly(paths []string) {
 }
 
 // Notify schedules a write of everything queued.
-func (w *Writer) Notify() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
-}
+func (w *Writer) Notify() { w.wake.Send() }
 
 // Close flushes pending writes and waits for Run to return.
 func (w *Writer) Close() {
@@ -241,10 +237,7 @@ func (w *Writer) setFault(fault error) {
 	default:
 		w.log.Warn("cannot save manifest state; will retry", logkey.Error, fault)
 	}
-	select {
-	case w.faultChanged <- struct{}{}:
-	default:
-	}
+	w.faultChanged.Send()
 }
 
 // append adds records to the journal. It compacts the journal when most lines are obsolete.

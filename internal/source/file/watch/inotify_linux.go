@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"aether.io/aether/internal/process/run"
 )
 
 // mask selects the events to watch. It omits IN_MODIFY, because a file is incomplete until its writer
@@ -27,7 +29,7 @@ const maxQueued = 1 << 16
 type notifier struct {
 	fd   int
 	file *os.File
-	wake chan struct{} // capacity 1; signals queued events
+	wake run.Signal // signals queued events
 	now  func() time.Time
 	done chan struct{} // closed when read returns
 
@@ -47,7 +49,7 @@ func newNotifier(now func() time.Time) (*notifier, error) {
 	}
 	n := &notifier{
 		fd: fd, file: os.NewFile(uintptr(fd), "inotify"), now: now,
-		wake: make(chan struct{}, 1), done: make(chan struct{}),
+		wake: run.NewSignal(), done: make(chan struct{}),
 	}
 	go n.read()
 	return n, nil
@@ -83,12 +85,7 @@ func (n *notifier) push(events []event) {
 }
 
 // notify wakes the consumer without blocking.
-func (n *notifier) notify() {
-	select {
-	case n.wake <- struct{}{}:
-	default:
-	}
-}
+func (n *notifier) notify() { n.wake.Send() }
 
 // take returns and clears the queued events.
 func (n *notifier) take() (events []event, first time.Time, overflow bool) {
