@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 const (
@@ -77,7 +78,7 @@ type Claim struct {
 
 	mu      sync.Mutex    // guards the fields below
 	waiting error         // why the release is not active; nil if it is
-	changed chan struct{} // closed and replaced when the release becomes active or inactive
+	changed run.Broadcast // sent when the release becomes active or inactive
 }
 
 // New returns a Claim, which is inactive until Run acquires the Lease.
@@ -87,7 +88,7 @@ func New(c Config) (*Claim, error) {
 	}
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	claim := &Claim{
-		c: c, permissions: cache.NewLRUExpireCache(maxCachedPermissions), changed: make(chan struct{}),
+		c: c, permissions: cache.NewLRUExpireCache(maxCachedPermissions),
 		waiting: errors.New("it is not known yet whether this release overlaps another Aether release"),
 	}
 	if c.Registerer != nil {
@@ -139,7 +140,7 @@ func (c *Claim) Run(ctx context.Context) error {
 func (c *Claim) While(ctx context.Context, f func(context.Context) error) error {
 	for {
 		c.mu.Lock()
-		active, changed := c.waiting == nil, c.changed
+		active, changed := c.waiting == nil, c.changed.Next()
 		c.mu.Unlock()
 		if active {
 			term, cancel := context.WithCancel(ctx)
@@ -173,8 +174,7 @@ func (c *Claim) setWaiting(reason error) {
 		return
 	}
 	if reason == nil || c.waiting == nil {
-		close(c.changed)
-		c.changed = make(chan struct{})
+		c.changed.Send()
 	}
 	if c.waiting = reason; reason == nil {
 		c.c.Log.Info("this release owns its GatewayClass and namespaces")

@@ -25,6 +25,7 @@ import (
 
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 )
 
 const (
@@ -70,14 +71,14 @@ type BundleConfig struct {
 // Bundle maintains the caBundle field of a ValidatingWebhookConfiguration and changes nothing else. It
 // waits until the configuration exists, contains [HookName] and has [Annotation].
 type Bundle struct {
-	c      BundleConfig
-	log    *slog.Logger
-	client admissionclient.ValidatingWebhookConfigurationInterface
-	writes *prometheus.CounterVec
+	c       BundleConfig
+	log     *slog.Logger
+	client  admissionclient.ValidatingWebhookConfigurationInterface
+	writes  *prometheus.CounterVec
+	changed run.Broadcast // sent when current changes
 
 	mu      sync.Mutex // guards the fields below
 	current observedConfig
-	changed chan struct{} // closed and replaced when current changes
 }
 
 // observedConfig is the webhook configuration as last seen on the API server.
@@ -102,7 +103,7 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 		return nil, err
 	}
 	b := &Bundle{
-		c: c, log: c.Log, client: client.ValidatingWebhookConfigurations(), changed: make(chan struct{}),
+		c: c, log: c.Log, client: client.ValidatingWebhookConfigurations(),
 		writes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aether_webhook_ca_bundle_writes_total",
 			Help: "Writes of the webhook configuration's caBundle, by result: written, failed.",
@@ -202,8 +203,7 @@ func (b *Bundle) observe(c *admissionregistrationv1.ValidatingWebhookConfigurati
 		return
 	}
 	b.current = now
-	close(b.changed)
-	b.changed = make(chan struct{})
+	b.changed.Send()
 }
 
 // Lead keeps the caBundle up to date until ctx is done. Only the leader calls it.
@@ -212,7 +212,7 @@ func (b *Bundle) Lead(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		rootsChanged, changed := b.c.Roots.Changed(), b.next()
+		rootsChanged, changed := b.c.Roots.Changed(), b.changed.Next()
 		want, now := b.c.Roots.Roots().PEM(), b.observed()
 		var due <-chan time.Time
 		if now.uid != "" && now.managed && len(want) > 0 && !bytes.Equal(want, now.bundle) {
@@ -257,10 +257,4 @@ func (b *Bundle) observed() observedConfig {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.current
-}
-
-func (b *Bundle) next() <-chan struct{} {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.changed
 }

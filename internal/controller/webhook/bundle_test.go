@@ -37,7 +37,7 @@ func (f fakeConfigurations) Watch(_ context.Context, o metav1.ListOptions) (watc
 func TestTrustsReflectsWatchedCABundle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := fakeConfigurations{events: watch.NewFake()}
-		b := &Bundle{client: api, log: slog.New(slog.DiscardHandler), changed: make(chan struct{})}
+		b := &Bundle{client: api, log: slog.New(slog.DiscardHandler)}
 		go func() {
 			if err := b.Run(t.Context()); !errors.Is(err, context.Canceled) {
 				t.Errorf("Run = %v", err)

@@ -65,7 +65,7 @@ type Cache struct {
 	seq       uint64 // incremented by each Publish call
 	mark      resource.Watermark
 	initial   resource.Watermark // mark when the source synced
-	advanced  chan struct{}      // closed and replaced when mark or synced changes
+	advanced  run.Broadcast      // sent when mark or synced changes
 	scopes    map[scope.Scope]*scopeState
 	shared    *resource.Resource // included in every scope; may be nil
 	observers map[run.Signal]struct{}
@@ -111,7 +111,6 @@ func New(cfg Config) *Cache {
 	return &Cache{
 		cfg:       cfg,
 		rearm:     run.NewSignal(),
-		advanced:  make(chan struct{}),
 		scopes:    make(map[scope.Scope]*scopeState),
 		observers: make(map[run.Signal]struct{}),
 		feeds:     make(map[*feed]struct{}),
@@ -140,7 +139,7 @@ func (c *Cache) Publish(deltas map[scope.Scope]resource.Delta, mark resource.Wat
 		}
 		c.pruneNode(a)
 	}
-	c.notifyAdvanced()
+	c.advanced.Send()
 }
 
 // SetSynced records that the source's initial state has been fully published. It also creates the
@@ -152,7 +151,7 @@ func (c *Cache) SetSynced() {
 		c.synced, c.initial = true, c.mark
 		c.seq++ // remote ACKs are resolved again
 		c.ensureScope(scope.SharedPool())
-		c.notifyAdvanced()
+		c.advanced.Send()
 	}
 }
 
@@ -200,11 +199,6 @@ func (c *Cache) ensureScope(s scope.Scope) *scopeState {
 	return a
 }
 
-func (c *Cache) notifyAdvanced() {
-	close(c.advanced)
-	c.advanced = make(chan struct{})
-}
-
 // Subscribe subscribes peer p to scope s, superseding any earlier subscription of the same pod to that
 // scope. The caller must close the subscription.
 //
@@ -239,9 +233,9 @@ func (c *Cache) trySubscribe(s scope.Scope, p fleet.Peer, have snapshot.ClientSt
 	_, node := s.NodeName()
 	switch a := c.scopes[s]; {
 	case !c.synced, (a == nil || a.unpublished) && !node && s != scope.Trust():
-		return nil, c.advanced, snapshot.ErrNotSynced
+		return nil, c.advanced.Next(), snapshot.ErrNotSynced
 	case c.mark.Behind(have.Mark):
-		return nil, c.advanced, snapshot.ErrBehind
+		return nil, c.advanced.Next(), snapshot.ErrBehind
 	}
 	sub := c.connect(c.ensureScope(s), p, have)
 	sub.onSuperseded = superseded

@@ -55,12 +55,12 @@ type Source struct {
 	trust    *trust
 	clients  clientconn.Tracker // connections accepted with ServerTLS
 	renew    run.Signal         // Renew sends, Run receives
+	changed  run.Broadcast
 
 	mu      sync.Mutex // guards the fields below
 	current *SVID
 	issued  uint64 // number of SVIDs obtained
 	failure error  // error from the last attempt
-	changed chan struct{}
 }
 
 // New validates cfg and returns a Source. Call Run to start it.
@@ -90,8 +90,8 @@ func New(cfg Config) (*Source, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Source{cfg: cfg, endpoint: endpoint.From(cfg.LocalAddr), renew: run.NewSignal(), changed: make(chan struct{})}
-	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, now: cfg.Now, changed: s.notify}
+	s := &Source{cfg: cfg, endpoint: endpoint.From(cfg.LocalAddr), renew: run.NewSignal()}
+	s.trust = &trust{path: cfg.BundlePath, domain: cfg.TrustDomain, now: cfg.Now, changed: s.changed.Send}
 	if cfg.Registerer != nil {
 		err = cfg.Registerer.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coxswain_discovery_client_svid_remaining_seconds",
@@ -178,24 +178,12 @@ func (s *Source) recordAttempt(got *SVID, err error) {
 	default: // the same failure was already logged
 		s.cfg.Log.Debug("could not obtain an SVID; retrying", logkey.Endpoint, s.endpoint.String(), logkey.Error, err)
 	}
-	s.notify()
-}
-
-// notify wakes all goroutines that are waiting on Changed.
-func (s *Source) notify() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	close(s.changed)
-	s.changed = make(chan struct{})
+	s.changed.Send()
 }
 
 // Changed returns a channel that is closed when the SVID, the last error or the trusted CA
 // certificates next change. Call it before reading those values, so that no change is missed.
-func (s *Source) Changed() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.changed
-}
+func (s *Source) Changed() <-chan struct{} { return s.changed.Next() }
 
 // Current returns the newest SVID, which may have expired, or nil before the first.
 func (s *Source) Current() *SVID {

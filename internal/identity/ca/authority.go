@@ -62,13 +62,13 @@ type Authority struct {
 	wake    run.Signal    // requests an immediate refresh
 	issues  prometheus.Counter
 	clients clientconn.Tracker
+	changed run.Broadcast // sent when the roots, issuers or step change
 
 	mu        sync.Mutex                     // guards the fields below
 	view      *view                          // never nil; has no signer until a CA is loaded
 	published svid.Bundle                    // roots of the last successful Publish
 	fault     error                          // error from the last refresh, if any
 	servers   map[svid.ID]*serverCertificate // one entry per listener ID; never removed
-	changed   chan struct{}                  // closed and replaced when the roots, issuers or step change
 
 	storage sync.Mutex // held while using the stores; guards the fields below; acquired before mu
 	stored  *stored    // last known good content of the Store; nil until one is loaded
@@ -109,7 +109,6 @@ func New(cfg Config) (*Authority, error) {
 		ready:   make(chan struct{}),
 		wake:    run.NewSignal(),
 		view:    &view{},
-		changed: make(chan struct{}),
 		servers: map[svid.ID]*serverCertificate{},
 		issues: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "coxswain_discovery_svids_issued_total", Help: "SVIDs issued by the CA.",
@@ -256,8 +255,7 @@ func (a *Authority) use(s state) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if v.differs(a.view) {
-		close(a.changed)
-		a.changed = make(chan struct{})
+		a.changed.Send()
 	}
 	a.view = v
 }
@@ -311,11 +309,7 @@ func (a *Authority) Roots() svid.Bundle { return a.current().roots }
 
 // Changed returns a channel that is closed when the roots, an issuer or the rotation step next
 // change. Call it before reading them, so that no change is missed.
-func (a *Authority) Changed() <-chan struct{} {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.changed
-}
+func (a *Authority) Changed() <-chan struct{} { return a.changed.Next() }
 
 // Fault returns the error from the last attempt to load and publish the CA, or nil. Despite an error,
 // the authority may still sign with its last known good CA.

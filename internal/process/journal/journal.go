@@ -6,6 +6,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"aether.io/aether/internal/process/run"
 )
 
 // Size is the number of events retained.
@@ -43,7 +45,7 @@ type Journal struct {
 	mu     sync.Mutex
 	events []Event       // at most Size, oldest first
 	last   uint64        // Seq of the newest event
-	grown  chan struct{} // closed when an event is added; nil if there are no waiters
+	grown  run.Broadcast // sent when an event is added
 }
 
 // Add appends an event. If the journal is full, the oldest event is dropped.
@@ -55,10 +57,7 @@ func (j *Journal) Add(at time.Time, kind Kind, message string, detail any) {
 	if len(j.events) > Size {
 		j.events = append([]Event(nil), j.events[len(j.events)-Size:]...)
 	}
-	if j.grown != nil {
-		close(j.grown)
-		j.grown = nil
-	}
+	j.grown.Send()
 }
 
 // Since returns the retained events after seq, oldest first.
@@ -85,10 +84,7 @@ func (j *Journal) Wait(ctx context.Context, seq uint64) ([]Event, error) {
 			j.mu.Unlock()
 			return found, nil
 		}
-		if j.grown == nil {
-			j.grown = make(chan struct{})
-		}
-		grown := j.grown
+		grown := j.grown.Next()
 		j.mu.Unlock()
 		select {
 		case <-ctx.Done():

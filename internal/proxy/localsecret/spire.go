@@ -33,7 +33,8 @@ type SPIREConfig struct {
 
 // SPIRE is the Source for SPIRE's Workload API. It is safe for concurrent use.
 type SPIRE struct {
-	c SPIREConfig
+	c       SPIREConfig
+	changed run.Broadcast
 
 	mu          sync.Mutex               // guards the fields below
 	answer      *workloadapi.X509Context // nil unless the stream works
@@ -41,12 +42,11 @@ type SPIRE struct {
 	credentials Credentials
 	failure     error
 	logged      run.LastError
-	changed     chan struct{} // closed and replaced at each change
 }
 
 // NewSPIRE returns a SPIRE source. It does no I/O.
 func NewSPIRE(c SPIREConfig) *SPIRE {
-	return &SPIRE{c: c, failure: errors.New("the SPIRE agent has not answered yet"), changed: make(chan struct{})}
+	return &SPIRE{c: c, failure: errors.New("the SPIRE agent has not answered yet")}
 }
 
 // Current implements Source.
@@ -57,11 +57,7 @@ func (s *SPIRE) Current() Credentials {
 }
 
 // Changed implements Source. It also signals changes of Err.
-func (s *SPIRE) Changed() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.changed
-}
+func (s *SPIRE) Changed() <-chan struct{} { return s.changed.Next() }
 
 // Err returns why the proxy gets no SVIDs from SPIRE, or nil.
 func (s *SPIRE) Err() error {
@@ -177,6 +173,5 @@ func (s *SPIRE) set(c Credentials, err error) {
 			logkey.KeyID, hex.EncodeToString(c.Certificate.Leaf.AuthorityKeyId), logkey.NotAfter, c.Certificate.Leaf.NotAfter)
 	}
 	s.credentials, s.failure = c, err
-	close(s.changed)
-	s.changed = make(chan struct{})
+	s.changed.Send()
 }

@@ -25,18 +25,13 @@ type epochState struct {
 	known      bool          // epoch is up to date
 	relisting  bool          // a restore was detected; changes are held until every kind is listed again
 	round      uint64        // incremented by each restore, to recognize reflectors from before it
-	roundEnded chan struct{} // closed when the round ends
-	restored   chan struct{} // closed and replaced when a restore is detected or another epoch is adopted
+	roundEnded run.Broadcast // sent when the round ends
+	restored   run.Broadcast // sent when a restore is detected or another epoch is adopted
 	wake       run.Signal    // wakes runEpochSync
 }
 
 func newEpochState(epoch uint64) epochState {
-	return epochState{epoch: epoch, known: true, roundEnded: make(chan struct{}), restored: make(chan struct{}), wake: run.NewSignal()}
-}
-
-func (e *epochState) announceRestore() {
-	close(e.restored)
-	e.restored = make(chan struct{})
+	return epochState{epoch: epoch, known: true, wake: run.NewSignal()}
 }
 
 // Restored returns a channel that is closed when the source next detects an etcd restore, or adopts an
@@ -44,7 +39,7 @@ func (e *epochState) announceRestore() {
 func (s *Source) Restored() <-chan struct{} {
 	s.batcher.mu.Lock()
 	defer s.batcher.mu.Unlock()
-	return s.batcher.epochState.restored
+	return s.batcher.epochState.restored.Next()
 }
 
 // EpochStore stores the epoch for all controller replicas. After an etcd restore, the stored value may be
@@ -70,7 +65,7 @@ func (in *batcher) beginRelist() (began bool) {
 	}
 	in.epochState.relisting, in.epochState.known = true, false
 	in.nextRound()
-	in.epochState.announceRestore()
+	in.epochState.restored.Send()
 	in.epochState.wake.Send()
 	return true
 }
@@ -78,8 +73,7 @@ func (in *batcher) beginRelist() (began bool) {
 // nextRound restarts all reflectors and clears their positions. The caller must hold mu.
 func (in *batcher) nextRound() {
 	in.epochState.round++
-	close(in.epochState.roundEnded)
-	in.epochState.roundEnded = make(chan struct{})
+	in.epochState.roundEnded.Send()
 	in.awaited = maps.Clone(in.watched)
 	clear(in.positions)
 	clear(in.applied)
@@ -89,7 +83,7 @@ func (in *batcher) nextRound() {
 func (in *batcher) currentRound() (round uint64, ends <-chan struct{}) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return in.epochState.round, in.epochState.roundEnded
+	return in.epochState.round, in.epochState.roundEnded.Next()
 }
 
 // setEpoch sets the epoch. A new value is emitted in the next batch even if no position has changed.
@@ -100,7 +94,7 @@ func (in *batcher) setEpoch(epoch uint64) {
 		return
 	}
 	if in.epochState.known {
-		in.epochState.announceRestore()
+		in.epochState.restored.Send()
 	}
 	in.epochState.epoch, in.epochState.known, in.moved = epoch, true, true
 	in.notify()
