@@ -4,11 +4,8 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
@@ -22,14 +19,10 @@ import (
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	go gcpace.Run(ctx, os.Getenv, nil)
-	err := root().ExecuteContext(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "aether-agent:", err)
-		os.Exit(run.ExitCode(err))
-	}
+	os.Exit(run.Main("aether-agent", func(ctx context.Context) error {
+		go gcpace.Run(ctx, os.Getenv, nil)
+		return root().ExecuteContext(ctx)
+	}))
 }
 
 func root() *cobra.Command {

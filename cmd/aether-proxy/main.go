@@ -5,11 +5,8 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
@@ -21,15 +18,7 @@ import (
 	"aether.io/aether/internal/proxy/core"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := root().ExecuteContext(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "aether-proxy:", err)
-		os.Exit(run.ExitCode(err))
-	}
-}
+func main() { os.Exit(run.Main("aether-proxy", root().ExecuteContext)) }
 
 func root() *cobra.Command {
 	var f flags

@@ -4,11 +4,8 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
@@ -19,15 +16,7 @@ import (
 	"aether.io/aether/internal/process/version"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := root().ExecuteContext(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "aether-registrar:", err)
-		os.Exit(run.ExitCode(err))
-	}
-}
+func main() { os.Exit(run.Main("aether-registrar", root().ExecuteContext)) }
 
 func root() *cobra.Command {
 	var f flags

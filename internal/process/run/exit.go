@@ -1,6 +1,13 @@
 package run
 
-import "errors"
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+)
 
 // ExitUsage is the exit code for invalid flags or environment, which a restart will not fix. It is
 // EX_USAGE from sysexits.h; the more common 2 is also the exit code of a Go panic.
@@ -30,4 +37,16 @@ func ExitCode(err error) int {
 		return 1
 	}
 	return ExitUsage
+}
+
+// Main calls execute with a context that SIGINT or SIGTERM cancels. It prints any error to standard error,
+// after the program's name, and returns its [ExitCode].
+func Main(program string, execute func(context.Context) error) int {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := execute(ctx)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, program+":", err)
+	}
+	return ExitCode(err)
 }
