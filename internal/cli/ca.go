@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -84,7 +83,7 @@ func printCAStatus(w io.Writer, s rotation.Status, now time.Time) error {
 		}
 		return fmt.Sprintf("%s (%s ago)", text, -d)
 	}
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+	t := newTable(w)
 	line := func(show bool, label, value string) {
 		if show {
 			row(t, label+":", value)

@@ -7,7 +7,6 @@ import (
 	"io"
 	"strconv"
 	"sync"
-	"text/tabwriter"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -135,8 +134,7 @@ func (i *instance) queryProxies(ctx context.Context) ([]proxyState, error) {
 
 // printProxyStates prints a table of proxy health, with durations measured up to now.
 func printProxyStates(w io.Writer, list []proxyState, now time.Time) error {
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	row(t, "PROXY", "POD", "RESTARTS", "STATE", "REASON", "FOR", "VERSION")
+	t := newTable(w, "PROXY", "POD", "RESTARTS", "STATE", "REASON", "FOR", "VERSION")
 	for _, p := range list {
 		state, since := p.state.State, ""
 		if p.err != nil {

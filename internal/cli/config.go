@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -200,8 +199,7 @@ func (l *meshLive) print(w io.Writer, namespaces []string, values []meshValue) e
 		_, err := fmt.Fprintln(w, text+". Use --effective to show inherited values")
 		return err
 	}
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	row(t, "NAMESPACE", "FIELD", "VALUE", "FROM")
+	t := newTable(w, "NAMESPACE", "FIELD", "VALUE", "FROM")
 	for _, v := range values {
 		row(t, v.Namespace, v.Path, fmt.Sprint(v.Value), origin(v.Named))
 	}

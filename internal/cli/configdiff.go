@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -183,8 +182,7 @@ func (d difference) print(w io.Writer) error {
 		_, err := fmt.Fprintln(w, "nothing would change")
 		return err
 	}
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	row(t, "NAMESPACE", "FIELD", "LIVE", "FILE")
+	t := newTable(w, "NAMESPACE", "FIELD", "LIVE", "FILE")
 	for _, c := range d.Changes {
 		row(t, c.Namespace, c.Live.Path, valueWithOrigin(c.Live), valueWithOrigin(c.File))
 	}

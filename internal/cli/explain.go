@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -66,8 +65,7 @@ codes are not reused.`,
 			if output == "json" {
 				return printJSON(out, explained(list))
 			}
-			t := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-			row(t, "CODE", "SEVERITY", "MEANS")
+			t := newTable(out, "CODE", "SEVERITY", "MEANS")
 			for _, c := range list {
 				row(t, string(c.ID), string(c.Severity), c.Title)
 			}

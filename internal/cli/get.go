@@ -131,7 +131,7 @@ func (o *getOptions) run(cmd *cobra.Command, what string) error {
 	if o.output == "json" {
 		return printJSON(cmd.OutOrStdout(), value)
 	}
-	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 4, 2, ' ', 0)
+	w := newTable(cmd.OutOrStdout())
 	table(w)
 	return w.Flush()
 }
@@ -318,6 +318,15 @@ func identityTable(w io.Writer, v inspect.Identity) {
 		}
 		row(w, s.At.Format(time.RFC3339), s.Identity, s.Pod, short(s.Serial), s.NotAfter.Format(time.RFC3339), s.Result, s.Reason)
 	}
+}
+
+// newTable returns a writer that aligns rows in columns when it is flushed. The header is optional.
+func newTable(w io.Writer, header ...string) *tabwriter.Writer {
+	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
+	if len(header) > 0 {
+		row(t, header...)
+	}
+	return t
 }
 
 // row writes a table row. Empty cells become dashes, so that scripts can split on whitespace.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -179,8 +178,7 @@ func printDenials(w io.Writer, doc deny.Document) error {
 	if len(doc.Entries) == 0 {
 		fmt.Fprintln(w, "No identity is denied.")
 	} else {
-		t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-		row(t, "ENTRY", "KIND", "VALUE", "PODS", "REASON")
+		t := newTable(w, "ENTRY", "KIND", "VALUE", "PODS", "REASON")
 		for _, e := range doc.Entries {
 			pods := ""
 			if e.Matches != nil {

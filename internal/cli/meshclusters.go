@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -94,8 +93,7 @@ func printClusters(w io.Writer, views []registrarView, now time.Time) error {
 		_, err := fmt.Fprintln(w, "The mesh spans only this cluster. To add others, set mesh.registrar.backend=etcd.")
 		return err
 	}
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	row(t, "REGISTRAR", "CLUSTER", "STATE", "SERVICES", "ENDPOINTS")
+	t := newTable(w, "REGISTRAR", "CLUSTER", "STATE", "SERVICES", "ENDPOINTS")
 	for _, v := range views {
 		for _, c := range v.Clusters {
 			state := "Current"

@@ -7,7 +7,6 @@ import (
 	"io"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
@@ -162,8 +161,7 @@ func (f findings) printStatuses(w io.Writer, q query) {
 		}
 		return
 	}
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	row(t, "OBJECT", "GENERATION", "CONDITIONS")
+	t := newTable(w, "OBJECT", "GENERATION", "CONDITIONS")
 	for _, d := range f.docs {
 		row(t, printer.ObjectName(d), strconv.FormatInt(d.Generation, 10), conditions(d))
 	}
