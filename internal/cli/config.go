@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/inspect"
@@ -192,7 +193,7 @@ func (l *meshLive) print(w io.Writer, namespaces []string, values []meshValue) e
 	if len(values) == 0 {
 		text := "no MeshConfig sets any field"
 		if others := slices.Sorted(maps.Keys(l.objects)); len(namespaces) == 1 && l.objects[namespaces[0]] == nil && len(others) > 0 {
-			text = fmt.Sprintf("namespace %s has no MeshConfig; namespaces that have one: %s", namespaces[0], strings.Join(abbreviate(others), ", "))
+			text = fmt.Sprintf("namespace %s has no MeshConfig; namespaces that have one: %s", namespaces[0], strings.Join(abridge.List(others, maxListed), ", "))
 		} else if len(namespaces) == 1 {
 			text += " in namespace " + namespaces[0]
 		}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/validation"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/spelling"
 	"aether.io/aether/internal/process/inspect"
@@ -227,7 +228,7 @@ func (q query) notFound(objects []string) error {
 	if len(names) == 0 {
 		return q.kindNotFound(kinds)
 	}
-	names = abbreviate(names)
+	names = abridge.List(names, maxListed)
 	want := strings.Trim(q.namespace+"/"+q.name, "/")
 	if q.name == "" {
 		want = "in namespace " + q.namespace
@@ -248,14 +249,6 @@ func (q query) kindNotFound(kinds []string) error {
 		return fmt.Errorf("unknown kind %s; did you mean %s? Kinds with a status: %s", q.kind, like, some)
 	}
 	return fmt.Errorf("no status or problem found for %s; kinds with a status: %s", q.kind, some)
-}
-
-// abbreviate replaces the entries after the first maxListed with their count.
-func abbreviate(list []string) []string {
-	if more := len(list) - maxListed; more > 0 {
-		return append(slices.Clone(list[:maxListed]), fmt.Sprintf("%d more", more))
-	}
-	return list
 }
 
 // shortNames maps the short names declared in CRDs to lowercase kinds.

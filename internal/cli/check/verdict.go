@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
+
+	"aether.io/aether/internal/model/abridge"
 )
 
 // Limits for the output of one check.
@@ -162,16 +163,6 @@ func (f *finding) export() Finding {
 }
 
 // some joins the first names of a list and counts the rest.
-func some(names []string) string {
-	if len(names) <= maxNamed {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
-}
+func some(names []string) string { return abridge.Names(names, maxNamed) }
 
-func bounded(text string) string {
-	if len(text) > maxMessage {
-		return strings.ToValidUTF8(text[:maxMessage], "") + "…"
-	}
-	return text
-}
+func bounded(text string) string { return abridge.Text(text, maxMessage) }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"aether.io/aether/internal/model/abridge"
 )
 
 // Watches is the GatewayClass and the namespaces that a release claims.
@@ -98,11 +100,8 @@ const maxNamed = 5
 // names formats items for a message.
 func names(items []item) string {
 	var out []string
-	for _, i := range items[:min(len(items), maxNamed)] {
+	for _, i := range items {
 		out = append(out, i.String())
 	}
-	if more := len(items) - len(out); more > 0 {
-		out = append(out, fmt.Sprintf("%d more", more))
-	}
-	return strings.Join(out, ", ")
+	return strings.Join(abridge.List(out, maxNamed), ", ")
 }

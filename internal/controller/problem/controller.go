@@ -1,11 +1,11 @@
 package problem
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"aether.io/aether/internal/controller/trustbundle"
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/process/journal"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/source"
@@ -88,10 +88,7 @@ func (t *Tracker) SetNewerProxies(ids []string) {
 		t.resolve(k, journal.Resolved, "no proxy has newer configuration than this controller now")
 		return
 	}
-	names := strings.Join(ids[:min(len(ids), maxNamed)], ", ")
-	if more := len(ids) - maxNamed; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
+	names := abridge.Names(ids, maxNamed)
 	t.update(k, source.Problem{
 		Severity: source.Warning, Object: "Proxies that are ahead",
 		Message: names + ": these proxies have newer configuration than this controller, so they keep serving it and ignore updates; " + t.NewerProxiesHint(),

@@ -2,8 +2,9 @@ package propagation
 
 import (
 	"fmt"
-	"strings"
 	"time"
+
+	"aether.io/aether/internal/model/abridge"
 )
 
 // State is the outcome of a batch.
@@ -93,13 +94,7 @@ func (e Entry) effect() string {
 }
 
 // list joins the first three names and counts the rest.
-func list(names []string) string {
-	const most = 3
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
+func list(names []string) string { return abridge.Names(names, 3) }
 
 func plural(n int, one, many string) string {
 	if n == 1 {

@@ -16,6 +16,7 @@ import (
 	kjson "sigs.k8s.io/json"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/meshconfig"
 )
 
@@ -161,10 +162,7 @@ func bounded(list []string) []string {
 		if strings.ContainsFunc(w, func(r rune) bool { return !strconv.IsPrint(r) }) {
 			w = strconv.Quote(w)
 		}
-		if len(w) > maxWarning {
-			w = strings.ToValidUTF8(w[:maxWarning], "") + "…"
-		}
-		out = append(out, w)
+		out = append(out, abridge.Text(w, maxWarning))
 	}
 	if more := len(list) - len(out); more > 0 {
 		out = append(out, fmt.Sprintf("and %d more warnings", more))

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +15,7 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -174,10 +174,4 @@ func (r *Removal) printf(format string, args ...any) {
 func (r *Removal) warnf(format string, args ...any) { r.printf("warning: "+format, args...) }
 
 // abbreviate joins the first ten names and counts the others.
-func abbreviate(names []string) string {
-	const most = 10
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
+func abbreviate(names []string) string { return abridge.Names(names, 10) }

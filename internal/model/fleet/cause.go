@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/abridge"
 )
 
 // Cause explains why exported telemetry does not reach the collector. The zero value means no failure.
@@ -30,8 +31,6 @@ func ParseCause(reason string) Cause {
 	if first, rest, found := strings.Cut(reason, ": "); found && slices.Contains(known, first) {
 		c = Cause{first, rest}
 	}
-	if len(c.Text) > MaxCauseText {
-		c.Text = strings.ToValidUTF8(c.Text[:MaxCauseText], "") + "…"
-	}
+	c.Text = abridge.Text(c.Text, MaxCauseText)
 	return c
 }

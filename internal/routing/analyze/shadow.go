@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/analyze/code"
@@ -69,10 +70,7 @@ func note[K comparable](in map[K]map[string]bool, k K, host string) {
 }
 
 func (a *analysis) reportShadow(m, by match, at map[string]bool) {
-	hosts := slices.Sorted(maps.Keys(at))
-	if more := len(hosts) - maxHosts; more > 0 {
-		hosts = append(hosts[:maxHosts], fmt.Sprintf("%d more", more))
-	}
+	hosts := abridge.List(slices.Sorted(maps.Keys(at)), maxHosts)
 	why := "it comes first in the same route"
 	switch {
 	case by.From == m.From:

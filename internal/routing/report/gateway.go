@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
@@ -105,12 +106,7 @@ func (g Gateway) withLastGoodNote(message string) string {
 const maxNamed = 8
 
 // Abbreviate joins the first few items of a list and counts the rest.
-func Abbreviate(list []string) string {
-	if left := len(list) - maxNamed; left > 0 {
-		list = append(slices.Clone(list[:maxNamed]), fmt.Sprintf("%d more", left))
-	}
-	return strings.Join(list, ", ")
-}
+func Abbreviate(list []string) string { return strings.Join(abridge.List(list, maxNamed), ", ") }
 
 func policies(list []object.Key) string {
 	names := make([]string, 0, len(list))

@@ -7,6 +7,7 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
@@ -53,10 +54,7 @@ const maxListeners = 3
 
 // unprotected describes the layer 4 listeners of a target.
 func unprotected(t policy.Target, listeners []string) condition.Problem {
-	names := strings.Join(listeners[:min(len(listeners), maxListeners)], ", ")
-	if more := len(listeners) - maxListeners; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
+	names := abridge.Names(listeners, maxListeners)
 	return condition.Problem{Message: fmt.Sprintf("the policy does not protect the TLS, TCP and UDP listeners of %s (%s)", t, names)}
 }
 

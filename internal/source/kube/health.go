@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"aether.io/aether/internal/model/abridge"
 )
 
 // Health describes the state of the source's watches.
@@ -39,7 +41,7 @@ func (s *Source) CheckSynced() error {
 		reason = append(reason, f.Subject+" "+f.Message)
 	}
 	if len(h.Missing) > 0 {
-		reason = append(reason, "not listed yet: "+listing(h.Missing))
+		reason = append(reason, "not listed yet: "+abridge.Names(h.Missing, maxListed))
 	}
 	if len(reason) == 0 {
 		reason = []string{"CRDs have not been listed yet"}
@@ -49,14 +51,6 @@ func (s *Source) CheckSynced() error {
 
 // maxListed limits the number of kinds named in one message.
 const maxListed = 15
-
-func listing(missing []string) string {
-	named := strings.Join(missing[:min(len(missing), maxListed)], ", ")
-	if more := len(missing) - maxListed; more > 0 {
-		named += fmt.Sprintf(" and %d more", more)
-	}
-	return named
-}
 
 func (in *batcher) health() Health {
 	in.mu.Lock()
