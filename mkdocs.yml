@@ -11,6 +11,7 @@ theme:
   features:
     - content.code.copy
     - navigation.footer
+    - navigation.prune
     - navigation.sections
     - navigation.tabs
     - search.highlight
@@ -26,6 +27,10 @@ theme:
       accent: custom
       toggle: {icon: material/weather-sunny, name: Switch to the light theme}
 extra_css: [assets/site.css]
+
+plugins:
+  - search:
+      separator: '[\s\-,:=\[\]()"/]+|\.(?!\d)' # finds drainSeconds in mesh.agent.drainSeconds
 
 hooks: [tools/docs/repository.py, tools/docs/github.py]
 watch: [CHANGELOG.md, CONTRIBUTING.md, README.md, SECURITY.md, examples]
@@ -55,7 +60,7 @@ nav:
       - Quick starts:
           - On one machine: quickstart/standalone.md
           - On Kubernetes: quickstart/kubernetes.md
-          - The mesh: quickstart/mesh.md
+          - Try the mesh: quickstart/mesh.md
       - Concepts:
           - concepts/gateways.md
           - concepts/mesh.md
@@ -98,7 +103,7 @@ nav:
           - repository/CHANGELOG.md
           - repository/SECURITY.md
   - Reference:
-      - reference/README.md
+      - Contents: reference/README.md
       - repository/examples/README.md
       - reference/glossary.md
       - Routing:
@@ -156,7 +161,7 @@ nav:
           - reference/access-logs.md
           - reference/opentelemetry.md
   - Contributors:
-      - contributing/README.md
+      - Contents: contributing/README.md
       - Development:
           - repository/CONTRIBUTING.md
           - repository/test/cluster/README.md
