@@ -36,7 +36,7 @@ hooks: [tools/docs/repository.py, tools/docs/github.py]
 watch: [CHANGELOG.md, CONTRIBUTING.md, README.md, SECURITY.md, examples]
 
 markdown_extensions:
-  - pymdownx.highlight
+  - pymdownx.highlight: {pygments_lang_class: true}
   - pymdownx.quotes: {callouts: true}
   - pymdownx.superfences
   - sane_lists
