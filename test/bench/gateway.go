@@ -27,12 +27,13 @@ type gatewaySetup struct {
 	backend          int
 	scopes           string
 	policies         bool // all numbered routes but route 0 have a policy
+	https            []httpsListener
 }
 
 // runningGateway is a running gatewaySetup.
 type runningGateway struct {
 	*instance.Instance
-	runningEnvoy
+	runningProxy
 }
 
 // run calls use with a standalone instance whose policies are in effect.
@@ -46,7 +47,11 @@ func (s gatewaySetup) run(ctx context.Context, use func(runningGateway) error) (
 	if err := s.writeManifests(dir); err != nil {
 		return err
 	}
-	offset, err := freeport.Offset(listenerPort)
+	ports := []int{listenerPort}
+	for _, l := range s.https {
+		ports = append(ports, l.port)
+	}
+	offset, err := freeport.Offset(ports...)
 	if err != nil {
 		return err
 	}
@@ -55,7 +60,7 @@ func (s gatewaySetup) run(ctx context.Context, use func(runningGateway) error) (
 		return err
 	}
 	defer func() { err = errors.Join(err, in.Stop()) }()
-	g := runningGateway{in, runningEnvoy{port: listenerPort + offset, logs: in.Dump}}
+	g := runningGateway{in, runningProxy{port: listenerPort + offset, logs: in.Dump}}
 	if g.pid, err = in.PID("envoy"); err == nil {
 		err = g.checkLimit(ctx, s.policies)
 	}
@@ -71,6 +76,12 @@ func (s gatewaySetup) writeManifests(dir string) error {
 	}
 	var text strings.Builder
 	text.WriteString(strings.Replace(gateway, "PerHost", s.scopes, 1))
+	for _, l := range s.https {
+		text.WriteString(l.listener)
+	}
+	for _, l := range s.https {
+		text.WriteString(l.secret)
+	}
 	for i := 1; s.policies && i < gatewayRoutes; i++ {
 		fmt.Fprintf(&text, policy, i)
 	}
@@ -98,11 +109,11 @@ func hostCases() []*comparison {
 	return []*comparison{{name: "exact", host: host(0)}, {name: "wildcard", host: wildcardHost}, {name: "fall-through", host: fallThroughHost}}
 }
 
-// compare starts an instance, and adds one round against the baseline to each case.
-func (s gatewaySetup) compare(ctx context.Context, baseline runningEnvoy, cases []*comparison) error {
+// compare starts an instance, and adds one round against the baselines to each case.
+func (s gatewaySetup) compare(ctx context.Context, cases []*comparison, baselines ...runningProxy) error {
 	return s.run(ctx, func(g runningGateway) error {
 		for _, c := range cases {
-			if err := c.addRound(ctx, baseline, g.runningEnvoy); err != nil {
+			if err := c.addRound(ctx, append(baselines, g.runningProxy)...); err != nil {
 				return err
 			}
 		}

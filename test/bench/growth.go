@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -29,6 +31,10 @@ func growth(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
+	current, err := versionOf(ctx, o.aetherctl)
+	if err != nil {
+		return err
+	}
 	backend, err := instance.StartBackend("ok", 0)
 	if err != nil {
 		return err
@@ -43,7 +49,7 @@ func growth(ctx context.Context, o options) error {
 		return series{name, func(d routeDirectory) (footprint, error) { return d.measure(ctx, aetherctl, o) }, map[int][]footprint{}}
 	}
 	all := []series{
-		revision(o.baseline, filepath.Join(programs, "aetherctl")), revision("this tree", o.aetherctl),
+		revision(o.baseline, filepath.Join(programs, "aetherctl")), revision(current, o.aetherctl),
 		{"floor", func(d routeDirectory) (footprint, error) { return floor(ctx, o.envoy, backend.Port, d.routes, o.edits) }, map[int][]footprint{}},
 	}
 	fmt.Printf("standalone: routes of two rules; %d rounds, each with %d new routes; times are medians, and memory is the highest peak\n", o.rounds, o.edits)
@@ -65,13 +71,24 @@ func growth(ctx context.Context, o options) error {
 		for _, s := range all {
 			s.print(n)
 		}
-		fmt.Printf("  %6s this tree starts %.2f times as fast as %s; a new route takes %.2f times the floor\n", "",
+		fmt.Printf("  %6s %s starts %.2f times as fast as %s; a new route takes %.2f times the floor\n", "", current,
 			all[0].startSeconds(n)/all[1].startSeconds(n), o.baseline, all[1].newRouteMillis(n)/all[2].newRouteMillis(n))
 	}
 	if o.plots == "" {
 		return nil
 	}
 	return plotGrowth(o.plots, o.sizes(), all)
+}
+
+// versionOf returns the version of an aetherctl, without its revision and build metadata.
+func versionOf(ctx context.Context, aetherctl string) (string, error) {
+	out, err := exec.CommandContext(ctx, aetherctl, "version").Output()
+	if err != nil {
+		return "", fmt.Errorf("read the version of %s: %w", aetherctl, err)
+	}
+	version, _, _ := strings.Cut(strings.TrimSpace(string(out)), " ")
+	version, _, _ = strings.Cut(version, "+")
+	return version, nil
 }
 
 // rotate measures each series once per round. Each round starts with the next series, so that drift in
@@ -135,7 +152,7 @@ func (s series) print(n int) {
 		round(s.newRoutes(n).quantile(0.5)), round(s.newRoutes(n).quantile(0.9)), memory("controller"), memory("proxy"), memory("envoy"), s.starts(n).took)
 }
 
-// plotGrowth writes one plot for each measure that has a target.
+// plotGrowth writes plots of the start time, the time for a new route and the controller's memory.
 func plotGrowth(dir string, sizes []int, all []series) error {
 	for _, p := range []struct {
 		file, title string

@@ -16,7 +16,6 @@ const (
 	existing = 3000 // routes that exist before a new one is added
 	atOnce   = 1000 // routes created at once
 	atRest   = 5000 // routes and Services
-	resting  = time.Minute
 
 	simulated = 200 // simulated proxies in the MeshConfig benchmark
 	perSecond = 100 // MeshConfig edits per second in a storm
@@ -48,7 +47,7 @@ func onKubernetes(ctx context.Context, what string, o options) error {
 	case "fleet":
 		return kube.Fleet(ctx, r, os.Stdout, o.proxies, o.outage)
 	case "rest":
-		return kube.AtRest(ctx, r, os.Stdout, atRest, resting)
+		return kube.AtRest(ctx, r, os.Stdout, atRest, o.resting)
 	}
 	return fmt.Errorf("%q is not a Kubernetes benchmark", what)
 }

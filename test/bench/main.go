@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -28,10 +29,10 @@ const (
 
 // options holds the command's flags.
 type options struct {
-	aetherctl, envoy, cluster, only, baseline, plots string
-	edits, writers, routes, largest, rounds, proxies int
-	outage                                           time.Duration
-	gatewayPolicy                                    bool
+	aetherctl, envoy, nginx, cluster, only, baseline, plots string
+	edits, writers, routes, largest, rounds, proxies        int
+	outage, resting                                         time.Duration
+	gatewayPolicy, exact                                    bool
 }
 
 // baselinePrograms builds the baseline revision if needed, and returns the directory of its programs.
@@ -44,12 +45,14 @@ func main() {
 	var o options
 	flag.StringVar(&o.aetherctl, "aetherctl", "bin/aetherctl", "path of aetherctl; the other binaries must be in the same directory")
 	flag.StringVar(&o.envoy, "envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
+	flag.StringVar(&o.nginx, "nginx", "nginx", "proxy: path of nginx, or its name in PATH")
 	flag.IntVar(&o.edits, "edits", 40, "number of timed changes in each measurement")
 	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all but policy and prices; with -baseline: standalone,routes,policy)
   standalone  start time, memory and propagation of a new route in standalone mode, as the routes grow to -largest
   memory      the controller's memory on Kubernetes, as the routes grow to -largest (not with -cluster)
   collector   request latency while the telemetry collector is up, down or hung
-  proxy       requests per second of Envoy's CPU time, against a minimal Envoy configuration
+  proxy       CPU time per request, against a bare nginx and a minimal Envoy (needs nginx)
+  tls         CPU time that TLS adds to a request and to a new connection
   prices      instructions per request of each filter and setting (needs valgrind)
   routes      propagation of a new route on Kubernetes, with the mesh enabled and policies present
   edits       the API server's share of that propagation, and responses while a route is edited (routes runs this with -cluster)
@@ -66,9 +69,11 @@ func main() {
 	flag.IntVar(&o.largest, "largest", 30000, "standalone, memory: largest number of routes")
 	flag.StringVar(&o.plots, "plots", "", "standalone: directory for SVG plots of the results (default: no plots)")
 	flag.BoolVar(&o.gatewayPolicy, "gateway-policy", false, "standalone: attach a rate limit to the Gateway, which the released revision and the floor lack")
+	flag.BoolVar(&o.exact, "exact", false, "proxy: measure only an exact hostname with Single scopes")
 	flag.IntVar(&o.rounds, "rounds", 4, "number of alternating rounds for each side of a comparison")
 	flag.IntVar(&o.proxies, "proxies", 2000, "fleet: number of simulated proxies")
 	flag.DurationVar(&o.outage, "outage", 5*time.Second, "fleet: time between killing and restarting the controller")
+	flag.DurationVar(&o.resting, "resting", time.Minute, "rest: duration of the measurement with changes; the idle one takes half as long")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := runAll(ctx, o)
@@ -86,7 +91,10 @@ func runAll(ctx context.Context, o options) error {
 	if o.largest < 10 {
 		return errors.New("-largest must be at least 10")
 	}
-	all := "standalone,collector,proxy,routes,edits,memory,burst,rest,meshconfig,fleet,scale"
+	if o.resting < time.Second {
+		return errors.New("-resting must be at least 1s")
+	}
+	all := "standalone,collector,proxy,tls,routes,edits,memory,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
 		all = "standalone,routes,policy"
 	}
@@ -95,6 +103,11 @@ func runAll(ctx context.Context, o options) error {
 	for _, name := range names {
 		if known[name] == nil {
 			return fmt.Errorf("-only: unknown benchmark %q; see -help for the names", name)
+		}
+	}
+	if slices.Contains(names, "proxy") {
+		if err := checkNginx(o.nginx); err != nil {
+			return err
 		}
 	}
 	if o.plots != "" {
@@ -115,7 +128,7 @@ type benchmark func(context.Context, options) error
 // benchmarks returns the benchmarks by their names in -only.
 func benchmarks(o options) map[string]benchmark {
 	all := map[string]benchmark{
-		"standalone": growth, "proxy": proxyCost, "prices": prices, "policy": policyCost, "scale": scale,
+		"standalone": growth, "proxy": proxyCost, "tls": tlsCost, "prices": prices, "policy": policyCost, "scale": scale,
 		"collector": func(ctx context.Context, o options) error { return withCollectors(ctx, o.envoy) },
 	}
 	for _, name := range []string{"routes", "edits", "memory", "burst", "rest", "meshconfig", "fleet"} {

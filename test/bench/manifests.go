@@ -33,6 +33,7 @@ func manifests(dir string, backend, n int) error {
 	return nil
 }
 
+// gateway ends with the list of listeners, so that more can be appended.
 const gateway = `apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}
@@ -50,7 +51,16 @@ spec:
   gatewayClassName: coxswain
   infrastructure:
     parametersRef: {group: config.aether.io, kind: GatewayParameters, name: bench}
-  listeners: [{name: http, protocol: HTTP, port: 8080}]
+  listeners:
+  - {name: http, protocol: HTTP, port: 8080}
+`
+
+const tlsSecret = `---
+apiVersion: v1
+kind: Secret
+metadata: {name: %s}
+type: kubernetes.io/tls
+stringData: {tls.crt: %q, tls.key: %q}
 `
 
 // gatewayPolicy applies to every route, with a limit that no benchmark reaches.

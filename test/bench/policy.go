@@ -32,14 +32,14 @@ func policyCost(ctx context.Context, o options) error {
 		return err
 	}
 	defer backend.Close()
-	fmt.Printf("policy: requests per second of Envoy's CPU time on a route without a policy, %d rounds of %d requests\n", o.rounds, slicesPerRound*requestsPerSlice)
+	fmt.Printf("policy: CPU time per request in µs on a route without a policy, %d rounds of %d requests\n", o.rounds, slicesPerRound*requestsPerSlice)
 	fmt.Printf("  %-8s %-12s %9.9s %9s %11s  %s\n", "scopes", "hostname", o.baseline, "this tree", "added cost", "added cost in each round")
 	for _, scopes := range []string{"Single", "PerHost"} {
 		baseline := gatewaySetup{aetherctl: filepath.Join(programs, "aetherctl"), envoy: o.envoy, backend: backend.Port, scopes: scopes}
 		tree := gatewaySetup{aetherctl: o.aetherctl, envoy: o.envoy, backend: backend.Port, scopes: scopes, policies: true}
 		cases := hostCases()[:2] // an older revision may lack fall-through
 		for range o.rounds {
-			err := baseline.run(ctx, func(g runningGateway) error { return tree.compare(ctx, g.runningEnvoy, cases) })
+			err := baseline.run(ctx, func(g runningGateway) error { return tree.compare(ctx, cases, g.runningProxy) })
 			if err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
@@ -15,29 +16,34 @@ import (
 )
 
 const (
-	// Two Envoys take turns in short slices, so that changes in the host's speed affect both equally.
+	// Proxies take turns in short slices, so that changes in the host's speed affect all equally.
 	slicesPerRound, requestsPerSlice = 40, 320
 
-	sliceClients = 8
+	handshakesPerSlice = 40 // replaces requestsPerSlice if each request has its own connection
+	sliceClients       = 8
 )
 
-// comparison holds the CPU time that two Envoys need for the requests to one hostname.
+// comparison holds the CPU time that several sides need for the requests to one hostname.
 type comparison struct {
 	name, host string
-	cpu        [2][]time.Duration // CPU time per slice: the baseline first, then the measured Envoy
+	cpu        [][]time.Duration // CPU time per request, by side and slice
 }
 
-// addRound lets both Envoys serve slicesPerRound slices. Each round should have new processes, because an
-// Envoy's speed also depends on its memory layout.
-func (c *comparison) addRound(ctx context.Context, baseline, measured runningEnvoy) error {
-	sides := [2]runningEnvoy{baseline, measured}
-	for n := -2; n < slicesPerRound; n++ { // the first two slices warm Envoy up
-		for _, i := range []int{n & 1, 1 - n&1} {
+// addRound lets each side serve slicesPerRound slices. Every round must have the same sides in the same order.
+// Each round should have new processes, because a proxy's speed also depends on its memory layout.
+func (c *comparison) addRound(ctx context.Context, sides ...runningProxy) error {
+	if c.cpu == nil {
+		c.cpu = make([][]time.Duration, len(sides))
+	}
+	const warmUpSlices = 2
+	for n := range warmUpSlices + slicesPerRound {
+		for turn := range sides {
+			i := (n + turn) % len(sides)
 			cpu, err := sides[i].slice(ctx, c.host)
 			if err != nil {
 				return fmt.Errorf("%w\n%s", err, sides[i].logs())
 			}
-			if n >= 0 {
+			if n >= warmUpSlices {
 				c.cpu[i] = append(c.cpu[i], cpu)
 			}
 		}
@@ -45,51 +51,67 @@ func (c *comparison) addRound(ctx context.Context, baseline, measured runningEnv
 	return nil
 }
 
-// cost returns the median, over a range of slices, of the measured Envoy's CPU time divided by the baseline's.
+// micros returns the median CPU time per request of one side, in microseconds.
+func (c *comparison) micros(side int) float64 {
+	return sample{took: slices.Sorted(slices.Values(c.cpu[side]))}.quantile(0.5).Seconds() * 1e6
+}
+
+// cost returns the median, over a range of slices, of the last side's CPU time divided by that of the side before it.
 func (c *comparison) cost(from, to int) float64 {
+	baseline, measured := c.cpu[len(c.cpu)-2], c.cpu[len(c.cpu)-1]
 	var ratios []float64
 	for i := from; i < to; i++ {
-		ratios = append(ratios, float64(c.cpu[1][i])/float64(c.cpu[0][i]))
+		ratios = append(ratios, float64(measured[i])/float64(baseline[i]))
 	}
 	slices.Sort(ratios)
 	return ratios[len(ratios)/2]
 }
 
-// row returns the name, the requests per second of CPU time of both Envoys, and the cost overall and in each round.
+// row returns the name, each side's CPU time per request, and the cost overall and in each round.
 func (c *comparison) row(format func(cost float64) string) string {
-	rate := func(side int) float64 {
-		return requestsPerSlice / sample{took: slices.Sorted(slices.Values(c.cpu[side]))}.quantile(0.5).Seconds()
+	var sides, rounds []string
+	for side := range c.cpu {
+		sides = append(sides, fmt.Sprintf("%9.1f", c.micros(side)))
 	}
-	var rounds []string
 	for i := 0; i < len(c.cpu[0]); i += slicesPerRound {
 		rounds = append(rounds, format(c.cost(i, i+slicesPerRound)))
 	}
-	return fmt.Sprintf("%-12s %9.0f %9.0f %11s  %s", c.name, rate(0), rate(1), format(c.cost(0, len(c.cpu[0]))), strings.Join(rounds, " "))
+	return fmt.Sprintf("%-12s %s %11s  %s", c.name, strings.Join(sides, " "), format(c.cost(0, len(c.cpu[0]))), strings.Join(rounds, " "))
 }
 
-// runningEnvoy is an Envoy process with one listener.
-type runningEnvoy struct {
+// runningProxy is one listener of an Envoy or nginx process, and the way in which clients connect to it.
+type runningProxy struct {
 	port, pid int
 	logs      func() string
+	tls       *tls.Config // nil for cleartext
+	reconnect bool        // each request opens a new connection
 }
 
-// slice returns Envoy's CPU time for requestsPerSlice requests. It first opens new connections, because their
-// distribution over Envoy's workers affects the result.
-func (e runningEnvoy) slice(ctx context.Context, host string) (time.Duration, error) {
+// slice returns the proxy's CPU time per request in one slice. It first opens new connections, because their
+// distribution over the workers affects the result.
+func (p runningProxy) slice(ctx context.Context, host string) (time.Duration, error) {
 	clients := make([]*http.Client, sliceClients)
 	for i := range clients {
-		clients[i] = &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{}}
+		transport := &http.Transport{DisableKeepAlives: p.reconnect}
+		if p.tls != nil {
+			transport.DialContext = (&tls.Dialer{Config: p.tls}).DialContext
+		}
+		clients[i] = &http.Client{Timeout: 5 * time.Second, Transport: transport}
 	}
 	defer func() {
 		for _, c := range clients {
 			c.CloseIdleConnections()
 		}
 	}()
-	connectErr := sendRequests(ctx, clients, e.port, host, 1)
-	before, beforeErr := rig.ThreadCPU(e.pid)
-	loadErr := sendRequests(ctx, clients, e.port, host, requestsPerSlice/sliceClients)
-	after, afterErr := rig.ThreadCPU(e.pid)
-	return after - before, errors.Join(connectErr, beforeErr, loadErr, afterErr)
+	requests := requestsPerSlice
+	if p.reconnect {
+		requests = handshakesPerSlice
+	}
+	connectErr := sendRequests(ctx, clients, p.port, host, 1)
+	before, beforeErr := rig.TreeCPU(p.pid)
+	loadErr := sendRequests(ctx, clients, p.port, host, requests/sliceClients)
+	after, afterErr := rig.TreeCPU(p.pid)
+	return (after - before) / time.Duration(requests), errors.Join(connectErr, beforeErr, loadErr, afterErr)
 }
 
 // sendRequests sends n requests with each client, all of which must succeed.

@@ -18,7 +18,7 @@ func bootstraps(ctx context.Context, r *rig.Rig, out io.Writer, f *rig.Fleet, n 
 		return err
 	}
 	defer bare.close()
-	fmt.Fprintf(out, "%d bootstraps, %d at a time, each with its own token, key and connection (target: 800/s on two cores)\n", n, rig.Concurrency)
+	fmt.Fprintf(out, "%d bootstraps, %d at a time, each with its own token, key and connection\n", n, rig.Concurrency)
 	fmt.Fprintf(out, "  %-32s %7s %8s   CPU ms each: %10s %10s %8s\n", "", "rate", "rejected", "controller", "API server", "bench")
 	for _, pass := range []struct {
 		name string

@@ -33,7 +33,7 @@ func Fleet(ctx context.Context, r *rig.Rig, out io.Writer, n int, outage time.Du
 	if err := bootstraps(ctx, r, out, f, n); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%d simulated proxies and one Envoy, %d routes, controller outages of %s (target: all stream within 60s)\n", n, fleetRoutes, outage)
+	fmt.Fprintf(out, "%d simulated proxies and one Envoy, %d routes, controller outages of %s\n", n, fleetRoutes, outage)
 	before, err := r.Usage(ctx)
 	if err != nil {
 		return err

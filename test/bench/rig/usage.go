@@ -100,6 +100,27 @@ func ThreadCPU(pid int) (time.Duration, error) {
 	return total, nil
 }
 
+// TreeCPU is like ThreadCPU, but includes the running descendants of the main thread, such as nginx's workers.
+func TreeCPU(pid int) (time.Duration, error) {
+	total, err1 := ThreadCPU(pid)
+	children, err2 := os.ReadFile(fmt.Sprintf("/proc/%[1]d/task/%[1]d/children", pid))
+	if err := errors.Join(err1, err2); err != nil {
+		return 0, err
+	}
+	for field := range strings.FieldsSeq(string(children)) {
+		child, err := strconv.Atoi(field)
+		if err != nil {
+			return 0, fmt.Errorf("parse the children of process %d: %w", pid, err)
+		}
+		used, err := TreeCPU(child)
+		if err != nil {
+			return 0, err
+		}
+		total += used
+	}
+	return total, nil
+}
+
 // StatusWrites is how many statuses the controller has tried to write.
 func (r *Rig) StatusWrites(ctx context.Context) (float64, error) {
 	return r.metric(ctx, "aether_status_writes_total")
