@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestCleanupReportsReadyOnceTheNodeIsClean(t *testing.T) {
@@ -30,18 +31,18 @@ func TestCleanupReportsReadyOnceTheNodeIsClean(t *testing.T) {
 	defer stop()
 	done := make(chan error, 1)
 	go func() { done <- cmd.ExecuteContext(ctx) }()
-	for ready := false; !ready; {
-		select {
-		case err := <-done:
-			t.Fatalf("the command ended before it was ready: %v", err)
-		case <-time.After(10 * time.Millisecond):
+	wait.Equal(t, "the status of /readyz", http.StatusOK, func() int {
+		if len(done) > 0 {
+			t.Fatalf("the command ended before it was ready: %v", <-done)
 		}
 		req, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/readyz", http.NoBody)
-		if resp, err := http.DefaultClient.Do(req); err == nil {
-			ready = resp.StatusCode == http.StatusOK
-			_ = resp.Body.Close()
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			return 0
 		}
-	}
+		defer resp.Body.Close()
+		return resp.StatusCode
+	})
 	if after, err := os.ReadFile(list); err != nil || strings.Contains(string(after), "aether-cni") {
 		t.Errorf("the network configuration is %s, %v", after, err)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/proxy/drain"
+	"aether.io/aether/test/framework/wait"
 )
 
 const testTimeout = 30 * time.Second
@@ -96,16 +97,11 @@ func TestEndpointsFromStartupToDrain(t *testing.T) {
 		}
 	}
 	// The servers start concurrently, so wait for each of them.
-	for deadline := time.Now().Add(testTimeout); ; {
+	wait.For(t, "the servers start", func() error {
 		code, body := get(t, health, "/startz")
 		err := errors.Join(dial(t, "tcp", metrics), dial(t, "unix", socket))
-		if code == http.StatusOK && err == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("/startz: %d %s; other servers: %v", code, body, err)
-		}
-	}
+		return wait.Expect(code == http.StatusOK && err == nil, "/startz: %d %s; other servers: %v", code, body, err)
+	})
 	for path, want := range map[string]struct {
 		code int
 		text string

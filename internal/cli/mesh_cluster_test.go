@@ -11,14 +11,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/wait"
 )
 
 const meshObjects = `
@@ -170,14 +169,12 @@ func (c meshCluster) resolve(corefile string, port int) {
 	// The canonical name is the name in the answer. glibc discards answers with another name.
 	var name string
 	var addresses []net.IP
-	if wait.PollUntilContextTimeout(c.Context(), 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+	wait.ForContext(c, "CoreDNS answers", func(ctx context.Context) error {
 		if addresses, err = resolver.LookupIP(ctx, "ip4", "web.shop.mesh.test."); err == nil {
 			name, err = resolver.LookupCNAME(ctx, "web.shop.mesh.test.")
 		}
-		return err == nil, nil
-	}) != nil {
-		c.Fatal(err)
-	}
+		return err
+	})
 	if got := fmt.Sprint(name, addresses); got != "web.shop.mesh.test.[198.19.128.80]" {
 		c.Errorf("CoreDNS answers %s", got)
 	}

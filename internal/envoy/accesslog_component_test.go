@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/test/framework/wait"
 )
 
 // logged returns the access log's entries in order, each as "table path status".
@@ -59,7 +60,7 @@ func TestRuntimeLayerControlsAccessLogs(t *testing.T) {
 	awaitRuntime := func(logs map[string]envoy.AccessLog) {
 		t.Helper()
 		r.serve(t, envoy.Runtime{AccessLogs: logs})
-		await(t, "the runtime layer", func() bool {
+		wait.Until(t, "the runtime layer", func() bool {
 			var page struct {
 				Entries map[string]struct {
 					Final string `json:"final_value"`
@@ -77,7 +78,7 @@ func TestRuntimeLayerControlsAccessLogs(t *testing.T) {
 				}
 			}
 			return true
-		}, func() string { return r.get("/runtime") })
+		}, wait.Dump(func() string { return r.get("/runtime") }))
 	}
 	get := func(port uint32, path string, headers ...string) {
 		t.Helper()
@@ -116,10 +117,10 @@ func TestRuntimeLayerControlsAccessLogs(t *testing.T) {
 	}
 	slices.Sort(want)
 	var got []string
-	await(t, "the last line", func() bool {
+	wait.Until(t, "the last line", func() bool {
 		got = logged(t, file)
 		return len(got) >= len(want)
-	}, func() string { return strings.Join(got, "\n") })
+	}, wait.Dump(func() string { return strings.Join(got, "\n") }))
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
 		t.Errorf("logged\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/test/framework/wait"
 )
 
 // recorder is a backend that records the method, URI, body and X-A header of each request.
@@ -181,7 +182,7 @@ func edge(t *testing.T, r *rig) (*recorder, uint32) {
 	})
 	r.serve(t, models...)
 	ready := name + "::127.0.0.1"
-	await(t, ready, func() bool { return strings.Contains(r.get("/clusters"), ready) }, func() string { return r.get("/clusters") })
+	wait.Contains(t, ready, func() string { return r.get("/clusters") })
 	r.serve(t, envoy.Listener{Name: name, Address: "127.0.0.1", Port: port, Chains: []envoy.Chain{{Name: name, Port: 80}}})
 	r.awaitListener(t, port)
 	return rec, port
@@ -281,7 +282,7 @@ func TestBodiesStreamBothWaysWithTrailers(t *testing.T) {
 		w.Header().Set("X-Sum", "done")
 	})})
 	r.serve(t, append([]model{envoy.Runtime{}}, cluster("ns/echo/80", envoy.HTTP1, address)...)...)
-	await(t, "cluster", func() bool { return strings.Contains(r.get("/clusters"), "ns/echo/80::127") }, func() string { return r.get("/clusters") })
+	wait.Contains(t, "ns/echo/80::127", func() string { return r.get("/clusters") })
 	port := freePort(t)
 	r.serve(t, append(scopes("ns/gw/80", false, []envoy.VirtualHost{{Host: "*", Routes: []envoy.Route{{Name: "ns/e/0/0", Backends: to("ns/echo/80")}}}}),
 		envoy.Listener{Name: "ns/gw/80", Address: "127.0.0.1", Port: port, Chains: []envoy.Chain{{Name: "ns/gw/80"}}})...)
@@ -327,7 +328,7 @@ func TestUnsafeRequestTrailersAreRemoved(t *testing.T) {
 		seen <- q.Trailer
 	})})
 	r.serve(t, append([]model{envoy.Runtime{}}, cluster("ns/trailers/80", envoy.HTTP1, address)...)...)
-	await(t, "cluster", func() bool { return strings.Contains(r.get("/clusters"), "ns/trailers/80::127") }, func() string { return r.get("/clusters") })
+	wait.Contains(t, "ns/trailers/80::127", func() string { return r.get("/clusters") })
 	for _, perHost := range []bool{false, true} {
 		port, name := freePort(t), fmt.Sprintf("ns/gw/%v", perHost)
 		r.serve(t, append(scopes(name, perHost, []envoy.VirtualHost{{Host: "*", Routes: []envoy.Route{{Name: "ns/e/0/0", Backends: to("ns/trailers/80")}}}}),
@@ -414,10 +415,10 @@ func TestListenerConnectionLimit(t *testing.T) {
 		t.Errorf("opened %d connections without a limit, want 20", n)
 	}
 	limited(map[string]uint32{fmt.Sprintf("ns/gw/%d", port): 3, "ns/gw/1": 1})
-	await(t, "a limit of 3", func() bool { return count(6) == 3 }, func() string { return fmt.Sprint(count(6)) + r.get("/runtime") })
+	wait.Until(t, "a limit of 3", func() bool { return count(6) == 3 }, wait.Dump(func() string { return fmt.Sprint(count(6)) + r.get("/runtime") }))
 	live := held(3)
 	limited(nil)
-	await(t, "no limit", func() bool { return count(9) == 9 }, func() string { return fmt.Sprint(count(9)) + r.get("/runtime") })
+	wait.Until(t, "no limit", func() bool { return count(9) == 9 }, wait.Dump(func() string { return fmt.Sprint(count(9)) + r.get("/runtime") }))
 	for _, c := range live { // the listener was not updated, so existing connections must survive
 		_, _ = io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.example\r\n\r\n")
 		if _, err := http.ReadResponse(bufio.NewReader(c), nil); err != nil {

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/exporthealth"
 	"aether.io/aether/test/framework/collector"
+	"aether.io/aether/test/framework/wait"
 )
 
 // Each kind of collector failure must be identifiable from Envoy's stats alone.
@@ -128,13 +129,13 @@ func TestCollectorFailuresAreDiagnosedFromStats(t *testing.T) {
 			if c.want != "" {
 				want = "failed " + c.want
 			}
-			await(t, want, func() bool {
+			wait.Until(t, want, func() bool {
 				fetch(t, port, 4, "/a")
 				list := w.Checks()
 				return len(list) == 1 && strings.HasPrefix(list[0].State+" "+list[0].Reason, want)
-			}, func() string {
+			}, wait.Dump(func() string {
 				return r.get("/stats?usedonly&filter=aether-otel|open_?telemetry")
-			})
+			}))
 		})
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/test/framework/wait"
 )
 
 // origin is a backend that records its requests. "/hang" never responds, "/stall" sends a partial
@@ -304,7 +305,7 @@ func TestRequestsAreMirrored(t *testing.T) {
 		of := func() []seen {
 			return slices.DeleteFunc(f.m.seen(), func(s seen) bool { return s.Path != path })
 		}
-		await(t, fmt.Sprintf("%d mirrored requests for %s", want, path), func() bool { return len(of()) >= want }, func() string { return fmt.Sprint(of()) })
+		wait.Until(t, fmt.Sprintf("%d mirrored requests for %s", want, path), func() bool { return len(of()) >= want }, wait.Dump(func() string { return fmt.Sprint(of()) }))
 		return of()
 	}
 	if a := sendRequest(t, port, "GET /one?q HTTP/1.1", "Host: F.example:99"); a.Status != 200 || a.Seen.Backend != "a" {

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/envoy/footprint"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/test/framework/wait"
 )
 
 // allocated returns Envoy's allocated bytes once 100 consecutive samples each differ by at most 0.1%.
@@ -23,7 +24,7 @@ func (r *rig) allocated(t *testing.T) int64 {
 	t.Helper()
 	var last int64
 	same := 0
-	await(t, "memory use to stabilize", func() bool {
+	wait.Until(t, "memory use to stabilize", func() bool {
 		var page struct{ Allocated string }
 		if err := json.Unmarshal([]byte(r.get("/memory")), &page); err != nil {
 			return false
@@ -37,7 +38,7 @@ func (r *rig) allocated(t *testing.T) int64 {
 		}
 		last = n
 		return same == 100
-	}, func() string { return r.get("/memory") })
+	}, wait.Dump(func() string { return r.get("/memory") }), wait.Pause(5*time.Millisecond))
 	return last
 }
 
@@ -192,12 +193,12 @@ func secured(i int, tls envoy.UpstreamTLS) []model {
 func requireClusters(t *testing.T, r *rig, n, estimate int64, each func(int) []model) {
 	t.Helper()
 	r.serve(t, envoy.Runtime{})
-	await(t, "Envoy", func() bool { return strings.Contains(r.get("/ready"), "LIVE") }, func() string { return r.get("/ready") })
+	wait.Contains(t, "LIVE", func() string { return r.get("/ready") })
 	before := r.allocated(t)
 	for i := range n {
 		r.serve(t, each(int(i))...)
 	}
-	await(t, "the clusters", func() bool { return strings.Contains(r.get("/clusters"), fmt.Sprintf("ns/b%d/80::", n-1)) }, func() string { return "" })
+	wait.Contains(t, fmt.Sprintf("ns/b%d/80::", n-1), func() string { return r.get("/clusters") })
 	took := (r.allocated(t) - before) / n
 	if estimate < took*8/10 || estimate > took*3 {
 		t.Errorf("a cluster takes %d bytes, the estimate is %d", took, estimate)
@@ -223,6 +224,6 @@ func (r *rig) memoryGrowth(t *testing.T, table string, port uint32, hosts ...env
 	before := r.allocated(t)
 	last := envoy.VirtualHost{Host: "last.example", Routes: []envoy.Route{{Name: "ns/last/0/0"}}}
 	r.serve(t, scopes(table, true, append(hosts, last))[:len(hosts)+1]...)
-	await(t, "the last host", func() bool { return status(port, last.Host) == 500 }, func() string { return r.get("/stats?filter=scoped_rds") })
+	wait.Until(t, "the last host", func() bool { return status(port, last.Host) == 500 }, wait.Dump(func() string { return r.get("/stats?filter=scoped_rds") }))
 	return r.allocated(t) - before
 }

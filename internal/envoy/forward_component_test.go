@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/test/framework/wait"
 )
 
 // forwarded lists the headers that tell a backend where a request came from.
@@ -44,7 +45,7 @@ func serveCatchAll(t *testing.T, r *rig, l envoy.Listener, chains ...envoy.Chain
 	a := backend(t, "a", false)
 	r.serve(t, append([]model{envoy.Runtime{}}, cluster(fmt.Sprintf("ns/a/%d", port), envoy.HTTP1, a)...)...)
 	ready := fmt.Sprintf("ns/a/%d::127.0.0.1:%d::", port, a.Port)
-	await(t, ready, func() bool { return strings.Contains(r.get("/clusters"), ready) }, func() string { return r.get("/clusters") })
+	wait.Contains(t, ready, func() string { return r.get("/clusters") })
 	var models []model
 	for i, c := range chains {
 		if c.Name == "" {

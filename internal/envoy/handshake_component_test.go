@@ -23,6 +23,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/wait"
 )
 
 // authority is a root or intermediate CA.
@@ -256,7 +257,7 @@ func TestCertificateRotationDropsNoRequests(t *testing.T) {
 		block, _ := pem.Decode(next.Chain)
 		cert, _ := x509.ParseCertificate(block.Bytes)
 		r.serve(t, next)
-		await(t, "the next certificate", func() bool { return serial(mine) == cert.SerialNumber.String() }, func() string { return before + ", now " + serial(mine) })
+		wait.Until(t, "the next certificate", func() bool { return serial(mine) == cert.SerialNumber.String() }, wait.Dump(func() string { return before + ", now " + serial(mine) }))
 	}
 	more := newAuthority(t, "more", nil)
 	theirs := more.leaf(t, ecKey(), x509.ExtKeyUsageClientAuth)
@@ -273,14 +274,14 @@ func TestCertificateRotationDropsNoRequests(t *testing.T) {
 		t.Error("a client was accepted before its CA was trusted")
 	}
 	r.serve(t, envoy.Trust{Name: "ns/clients", CACerts: append(clients.CertPEM(), more.CertPEM()...)})
-	await(t, "the second CA", func() bool { return get(theirs) }, func() string { return r.get("/certs") })
+	wait.Until(t, "the second CA", func() bool { return get(theirs) }, wait.Dump(func() string { return r.get("/certs") }))
 	at := sent.Load()
-	await(t, "more requests", func() bool { return sent.Load() > at+20 }, func() string { return fmt.Sprint(sent.Load()) })
+	wait.Until(t, "more requests", func() bool { return sent.Load() > at+20 }, wait.Dump(func() string { return fmt.Sprint(sent.Load()) }))
 	close(stop)
 	wg.Wait()
 	if failed.Load() > 0 {
 		t.Errorf("%d of %d requests failed", failed.Load(), sent.Load())
 	}
 	r.serve(t, envoy.Trust{Name: "ns/clients", CACerts: more.CertPEM()})
-	await(t, "removal of the first CA", func() bool { return !get(mine) }, func() string { return r.get("/certs") })
+	wait.Until(t, "removal of the first CA", func() bool { return !get(mine) }, wait.Dump(func() string { return r.get("/certs") }))
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestSwitchToPerHostScopesDropsNoRequests(t *testing.T) {
@@ -53,8 +54,7 @@ func TestSwitchToPerHostScopesDropsNoRequests(t *testing.T) {
 	}
 	r.serve(t, scopes(table, true, hosts)...)
 	r.serve(t, listener(true))
-	await(t, "the fallback filter", func() bool { return strings.Contains(r.get("/config_dump?resource=dynamic_listeners"), "aether.miss") },
-		func() string { return r.get("/config_dump?resource=dynamic_listeners") })
+	wait.Contains(t, "aether.miss", func() string { return r.get("/config_dump?resource=dynamic_listeners") })
 	for _, host := range []string{"a.example", "x.wild.example", "A.example:80"} {
 		if got := status(port, host); got != http.StatusOK {
 			t.Errorf("%s: got %d after the switch to per-host scopes", host, got)
@@ -120,8 +120,8 @@ func TestWebSocketSurvivesScopeUpdate(t *testing.T) {
 	say("before")
 	hosts[0].Routes = nil
 	r.serve(t, scopes(table, true, hosts)...)
-	await(t, "removal of the route", func() bool {
+	wait.Until(t, "removal of the route", func() bool {
 		return !strings.Contains(r.get("/config_dump"), "ns/a/0/0")
-	}, func() string { return r.get("/config_dump") })
+	}, wait.Dump(func() string { return r.get("/config_dump") }))
 	say("after")
 }

@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
+	"aether.io/aether/test/framework/wait"
 )
 
 // accept listens on a free port and passes each connection to serve until the test ends.
@@ -99,7 +100,7 @@ func TestCollectorOutageDoesNotAffectRequests(t *testing.T) {
 				t.Errorf("Envoy's memory grew by %d bytes", grown)
 			}
 			metric := "cluster." + envoy.CollectorName + "." + c.metric
-			await(t, metric, func() bool { return c.wrong(r.stat(t, metric)) }, func() string { return r.get("/stats?filter=aether-otel|open_?telemetry") })
+			wait.Until(t, metric, func() bool { return c.wrong(r.stat(t, metric)) }, wait.Dump(func() string { return r.get("/stats?filter=aether-otel|open_?telemetry") }))
 			t.Logf("%d requests took %s without export and %s with export; memory grew by %d bytes", n, without, with, after-before)
 		})
 	}
@@ -148,8 +149,7 @@ func TestStreamsSurviveRuntimeUpdates(t *testing.T) {
 	port := telemetry(t, r, envoy.Collector{Host: "127.0.0.1", Port: freePort(t)})
 	to, next := streamer(t)
 	r.serve(t, envoy.Endpoints{Cluster: "shop/cart/80", Addresses: []envoy.Address{to}})
-	await(t, "the endpoint", func() bool { return strings.Contains(r.get("/clusters"), fmt.Sprintf("127.0.0.1:%d::", to.Port)) },
-		func() string { return r.get("/clusters") })
+	wait.Contains(t, fmt.Sprintf("127.0.0.1:%d::", to.Port), func() string { return r.get("/clusters") })
 	socket, echoed, up := openStream(t, port, "GET /a/ws HTTP/1.1", "Connection: Upgrade", "Upgrade: websocket")
 	if up.StatusCode != http.StatusSwitchingProtocols {
 		t.Fatalf("the WebSocket got %d", up.StatusCode)
@@ -206,19 +206,19 @@ func TestPerPodSeriesAreEvicted(t *testing.T) {
 	show := func() string { return r.get("/stats/prometheus?filter=aether_pod") }
 
 	r.serve(t, envoy.Endpoints{Cluster: "shop/cart/80", Addresses: pods(server, "old", 200)})
-	await(t, "the endpoints", func() bool { return strings.Contains(r.get("/clusters"), "127.0.1.200:") }, func() string { return r.get("/clusters") })
+	wait.Contains(t, "127.0.1.200:", func() string { return r.get("/clusters") })
 	fetch(t, port, 100, "/a")
 	if n := series("old"); n != 0 {
 		t.Errorf("got %d series while per-pod metrics are disabled", n)
 	}
 	r.runtime(t, envoy.Runtime{PodStats: map[string]bool{telemetryTable: true}})
-	await(t, "series of most pods", func() bool {
+	wait.Until(t, "series of most pods", func() bool {
 		fetch(t, port, 400, "/a")
 		return series("old") > 100
-	}, show)
+	}, wait.Dump(show))
 	r.serve(t, envoy.Endpoints{Cluster: "shop/cart/80", Addresses: pods(server, "new", 3)})
-	await(t, "series of the new pods alone", func() bool {
+	wait.Until(t, "series of the new pods alone", func() bool {
 		fetch(t, port, 40, "/a")
 		return series("old") == 0 && series("new") == 3
-	}, show)
+	}, wait.Dump(show))
 }

@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
+	"aether.io/aether/test/framework/wait"
 )
 
 // serveEmptyListener adds a listener that answers 404, and returns its port.
@@ -52,10 +53,10 @@ func TestProbesAdminAndXDSBypassOverload(t *testing.T) {
 				c.MemoryLimit, c.MaxConnections, c.ProbeAddress = tt.memory, tt.connections, probe
 			})
 			port := r.serveEmptyListener(t)
-			await(t, "rejected connections", func() bool {
+			wait.Until(t, "rejected connections", func() bool {
 				holdConnection(t, port)
 				return status(port, "a.example") == 0 && strings.Contains(r.get("/stats/prometheus?usedonly"), tt.metric)
-			}, func() string { return r.get("/stats") })
+			}, wait.Dump(func() string { return r.get("/stats") }))
 
 			for path, want := range map[string]int{bootstrap.ProbePath: http.StatusOK, "/config_dump": http.StatusNotFound} {
 				resp, err := (&http.Client{Timeout: waitTimeout}).Get("http://" + probe.String() + path)
@@ -71,7 +72,7 @@ func TestProbesAdminAndXDSBypassOverload(t *testing.T) {
 				t.Errorf("probes count as traffic:\n%s", stats)
 			}
 			r.serve(t, cluster("ns/late/80", envoy.HTTP1)...)
-			await(t, "a new cluster", func() bool { return strings.Contains(r.get("/clusters"), "ns/late/80") }, func() string { return r.get("/clusters") })
+			wait.Contains(t, "ns/late/80", func() string { return r.get("/clusters") })
 		})
 	}
 }
@@ -83,11 +84,11 @@ func TestWorkersGetEqualConnections(t *testing.T) {
 	for range 2 * each {
 		holdConnection(t, port)
 	}
-	await(t, "an even spread", func() bool {
+	wait.Until(t, "an even spread", func() bool {
 		const gauge = "listener.127.0.0.1_%d.worker_%d.downstream_cx_active"
 		// The connection that detected the listener may close late.
 		return min(r.stat(t, fmt.Sprintf(gauge, port, 0)), r.stat(t, fmt.Sprintf(gauge, port, 1))) >= each-1
-	}, func() string { return r.get("/stats?filter=downstream_cx_active") })
+	}, wait.Dump(func() string { return r.get("/stats?filter=downstream_cx_active") }))
 }
 
 // Silence would look like a freeze, and restart an Envoy that is waiting for its first configuration.
@@ -97,7 +98,7 @@ func TestProbesAreRefusedUntilWorkersStart(t *testing.T) {
 		socket = c.AdminSocket + ".probe"
 		c.ProbeSocket, c.XDSSocket = socket, c.XDSSocket+".absent"
 	})
-	await(t, "Envoy", func() bool { return strings.Contains(r.get("/ready"), "INITIALIZING") }, func() string { return r.get("/ready") })
+	wait.Contains(t, "INITIALIZING", func() string { return r.get("/ready") })
 	if _, err := net.Dial("unix", socket); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("got %v, want a refused connection", err)
 	}

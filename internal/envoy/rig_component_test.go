@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/wait"
 )
 
 // waitTimeout limits how long a test waits for an expected event. It is generous because it is not a
@@ -157,34 +158,18 @@ func (r *rig) get(path string) string {
 	return string(body)
 }
 
-// await polls until ok returns true. On timeout it fails the test with the output of dump.
-func await(t *testing.T, what string, ok func() bool, dump func() string) {
-	t.Helper()
-	deadline := time.NewTimer(waitTimeout)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline.C:
-			t.Fatalf("timed out waiting for %s\n%s", what, dump())
-		case <-tick.C:
-		}
-	}
-}
-
 // awaitListener waits until a port accepts connections.
 func (r *rig) awaitListener(t *testing.T, port uint32) {
 	t.Helper()
-	await(t, fmt.Sprintf("port %d", port), func() bool {
+	wait.Until(t, fmt.Sprintf("port %d", port), func() bool {
 		c, err := net.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err == nil {
 			_ = c.Close()
 		}
 		return err == nil
-	}, func() string {
+	}, wait.Dump(func() string {
 		return r.get("/stats?filter=listener_manager") + r.get("/config_dump?include_eds")
-	})
+	}))
 }
 
 // seen is a request as received by a backend.

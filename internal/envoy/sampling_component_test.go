@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/test/framework/collector"
+	"aether.io/aether/test/framework/wait"
 )
 
 // Sampling sets traceparent and selects the route again, after Envoy has built the request's filter chain.
@@ -33,7 +34,7 @@ func TestSampledRequestPassesThePoliciesOfItsFinalRoute(t *testing.T) {
 	}}})...)
 	status := func(want int) func() bool { return func() bool { return fetch(t, port, 4, "/b")[want] == 4 } }
 	routes := func() string { return r.get("/config_dump?resource=dynamic_scoped_route_configs") }
-	await(t, "the open route serves unsampled requests", status(http.StatusOK), routes)
+	wait.Until(t, "the open route serves unsampled requests", status(http.StatusOK), wait.Dump(routes))
 	r.runtime(t, layer(false, 100, 1))
-	await(t, "the policy denies sampled requests", status(http.StatusForbidden), routes)
+	wait.Until(t, "the policy denies sampled requests", status(http.StatusForbidden), wait.Dump(routes))
 }

@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/test/framework/collector"
+	"aether.io/aether/test/framework/wait"
 )
 
 const telemetryTable = "shop/web/80"
@@ -47,7 +48,7 @@ func (r *rig) runtime(t *testing.T, layer envoy.Runtime) {
 	r.layers++
 	layer.Connections = map[string]uint32{"mark": r.layers}
 	r.serve(t, layer)
-	await(t, "the runtime layer", func() bool {
+	wait.Until(t, "the runtime layer", func() bool {
 		var page struct {
 			Entries map[string]struct {
 				Final string `json:"final_value"`
@@ -55,7 +56,7 @@ func (r *rig) runtime(t *testing.T, layer envoy.Runtime) {
 		}
 		_ = json.Unmarshal([]byte(r.get("/runtime")), &page)
 		return page.Entries["envoy.resource_limits.listener.mark.connection_limit"].Final == fmt.Sprint(r.layers)
-	}, func() string { return r.get("/runtime") })
+	}, wait.Dump(func() string { return r.get("/runtime") }))
 }
 
 // layer returns a runtime layer for telemetryTable.
@@ -116,12 +117,12 @@ func TestExportedLogsAndSpansUseSemanticConventions(t *testing.T) {
 	seen := sendRequest(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "User-Agent: test/1", "traceparent: "+parent).Seen
 	var logs []collector.Log
 	var spans []collector.Span
-	await(t, "a record and a span", func() bool {
+	wait.Until(t, "a record and a span", func() bool {
 		logs, spans = c.Logs(t), c.Spans(t)
 		return len(logs) == 1 && len(spans) == 1
-	}, func() string {
+	}, wait.Dump(func() string {
 		return fmt.Sprintf("%+v\n%+v\n%s", logs, spans, r.get("/stats?filter=aether-otel|open_?telemetry"))
-	})
+	}))
 
 	want := collector.Attributes{
 		"http.request.method": "GET", "http.response.status_code": "200", "http.request.body.size": "0",
@@ -173,10 +174,10 @@ func TestGRPCSpanOmitsQuery(t *testing.T) {
 	r.runtime(t, layer(false, 0, 1))
 	sendRequest(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "Content-Type: application/grpc")
 	var spans []collector.Span
-	await(t, "a span", func() bool {
+	wait.Until(t, "a span", func() bool {
 		spans = c.Spans(t)
 		return len(spans) == 1
-	}, func() string { return r.get("/stats?filter=opentelemetry") })
+	}, wait.Dump(func() string { return r.get("/stats?filter=opentelemetry") }))
 	if got := spans[0].Attributes["grpc.path"]; got != "/a/b" || strings.Contains(fmt.Sprint(spans), "secret") {
 		t.Errorf("got grpc.path %q in %+v", got, spans[0])
 	}
@@ -221,10 +222,10 @@ func TestClientTraceContextDoesNotAffectSampling(t *testing.T) {
 	r.runtime(t, layer(false, 100, 1))
 	sendRequest(t, port, "GET /a/last HTTP/1.1", "Host: a.example", "traceparent: "+strings.TrimSuffix(parent, "1")+"0")
 	var spans []collector.Span
-	await(t, "a span", func() bool {
+	wait.Until(t, "a span", func() bool {
 		spans = c.Spans(t)
 		return len(spans) > 0
-	}, func() string { return r.get("/stats?filter=opentelemetry") })
+	}, wait.Dump(func() string { return r.get("/stats?filter=opentelemetry") }))
 	if len(spans) != 1 || spans[0].Attributes["url.path"] != "/a/last" {
 		t.Errorf("traced: %+v", spans)
 	}
@@ -253,7 +254,7 @@ func TestLogAndTraceSampling(t *testing.T) {
 	// Exports are batched, so poll until the expected counts have arrived.
 	r.runtime(t, layer(true, 100, 1))
 	count := map[string]int{}
-	await(t, "all failures and the sampled successes", func() bool {
+	wait.Until(t, "all failures and the sampled successes", func() bool {
 		count = map[string]int{}
 		for _, l := range c.Logs(t) {
 			count["log "+l.Attributes["url.path"]]++
@@ -263,7 +264,7 @@ func TestLogAndTraceSampling(t *testing.T) {
 		}
 		return count["log /a/failed"] == failures && withinBounds(count["log /a/ok"], n, log/100.) &&
 			withinBounds(count["span /a/ok"], n, trace) && withinBounds(count["span /a/failed"], failures, trace)
-	}, func() string { return fmt.Sprint(count) + r.get("/stats?filter=open_?telemetry") })
+	}, wait.Dump(func() string { return fmt.Sprint(count) + r.get("/stats?filter=open_?telemetry") }))
 	sent := r.stat(t, "tracing.opentelemetry.spans_sent")
 	if spans := len(c.Spans(t)); spans != sent {
 		t.Errorf("collector received %d spans, Envoy sent %d", spans, sent)
@@ -292,7 +293,7 @@ func TestMetricsAreExported(t *testing.T) {
 	}
 	want := map[string]string{"service.name": "test", "k8s.pod.name": "pod-1", "k8s.namespace.name": "gateways"}
 	var names []string
-	await(t, "the cluster's request count", func() bool {
+	wait.Until(t, "the cluster's request count", func() bool {
 		names = nil
 		for _, m := range c.Metrics(t) {
 			names = append(names, m.Name)
@@ -309,5 +310,5 @@ func TestMetricsAreExported(t *testing.T) {
 			}
 		}
 		return false
-	}, func() string { return fmt.Sprint(names) + r.get("/stats?filter=aether-otel") })
+	}, wait.Dump(func() string { return fmt.Sprint(names) + r.get("/stats?filter=aether-otel") }))
 }

@@ -30,6 +30,8 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // The loopback addresses of the controller replicas. Nothing listens on the last.
@@ -50,7 +52,7 @@ func TestChecks(t *testing.T) {
 	r := newRig(t)
 	compile := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", r.dir, "./cmd/aether-controller", "./cmd/aether-proxy")
 	compile.Dir, compile.Stderr = root, t.Output()
-	must(0, compile.Run())(r)
+	must.NoError(r, compile.Run())
 
 	if !r.run("before installation", testPre) {
 		return
@@ -92,7 +94,7 @@ func TestChecks(t *testing.T) {
 func TestReleasedVersion(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.tree = must(build.Revision(t.Context(), root, build.FirstRelease().Version, t.Output()))(r)
+	r.tree = must.Get(build.Revision(t.Context(), root, build.FirstRelease().Version, t.Output()))(r)
 	r.programs = r.tree + "/bin"
 	r.kubectl("", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", r.tree+"/charts/crds/templates")
 	r.expect(outcome{gatewayAPICRDs: "ok", aetherCRDs: "warning … is older than aetherctl"}, planning(Plan{}))
@@ -127,13 +129,13 @@ func (r rig) install(value string) (stopControllers func()) {
 ---
 ` + documentedRole(r))
 	stopFirst, stopSecond := r.controller("controller-1", firstIP), r.controller("controller-2", secondIP)
-	r.eventually(func() string {
+	wait.For(r, "the trust bundle exists", func() error {
 		r.probe()
 		if _, err := r.client.CoreV1().ConfigMaps(namespace).Get(r.ctx(), "coxswain-discovery-trust", metav1.GetOptions{}); err != nil {
-			return err.Error()
+			return err
 		}
-		return ""
-	})
+		return nil
+	}, wait.Timeout(waitTimeout))
 	r.proxy(r.pod(sharedProxy, "proxy-1", nil), firstIP, true)
 	r.proxy(r.pod(sharedProxy, "proxy-2", nil), secondIP, true)
 	return func() { stopFirst(); stopSecond() }
@@ -141,13 +143,13 @@ func (r rig) install(value string) (stopControllers func()) {
 
 // documentedRole returns the ClusterRole of the reference page.
 func documentedRole(r rig) string {
-	page := must(os.ReadFile(root + "/docs/reference/installation-checks.md"))(r)
+	page := must.Get(os.ReadFile(root + "/docs/reference/installation-checks.md"))(r)
 	return string(regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(page)[1])
 }
 
 // writes counts the requests of user reader that are neither dry runs nor access reviews.
 func (r rig) writes() (n int) {
-	for line := range strings.Lines(string(must(os.ReadFile(r.server.AuditLog))(r))) {
+	for line := range strings.Lines(string(must.Get(os.ReadFile(r.server.AuditLog))(r))) {
 		if strings.Contains(line, `"username":"reader"`) && !strings.Contains(line, "dryRun=All") && !strings.Contains(line, "subjectaccessreviews") {
 			n++
 		}
@@ -213,7 +215,7 @@ func clusterFaults() map[string]func(rig) {
 		},
 		"missing permission": func(r rig) {
 			const role = "aether-controller:aether-system"
-			rules := must(r.client.RbacV1().ClusterRoles().Get(r.ctx(), role, metav1.GetOptions{}))(r).Rules
+			rules := must.Get(r.client.RbacV1().ClusterRoles().Get(r.ctx(), role, metav1.GetOptions{}))(r).Rules
 			for n, rule := range rules {
 				if slices.Contains(rule.Resources, "tokenreviews") {
 					r.replace("clusterrole/"+role, fmt.Sprintf("/rules/%d/verbs", n), `["get"]`)
@@ -298,7 +300,7 @@ func clientFaults() map[string]func(rig) {
 			}
 			r.expect(outcome{proxies: "failed … more: NotReady NoIdentity", discoveryEndpoint: "skipped CannotRun only 32"})
 			r.dialled = 0
-			if must(r.try())(r); r.dialled != maxQueried+2 {
+			if must.Get(r.try())(r); r.dialled != maxQueried+2 {
 				r.Errorf("%d connections, want %d and one for each controller", r.dialled, maxQueried)
 			}
 		},
@@ -306,7 +308,7 @@ func clientFaults() map[string]func(rig) {
 }
 
 func (r rig) event(kind string, o metav1.Object, reason, message string) {
-	must(r.client.CoreV1().Events(namespace).Create(r.ctx(), &corev1.Event{
+	must.Get(r.client.CoreV1().Events(namespace).Create(r.ctx(), &corev1.Event{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "event-"}, Type: corev1.EventTypeWarning, Reason: reason, Message: message,
 		InvolvedObject: corev1.ObjectReference{Kind: kind, Namespace: namespace, Name: o.GetName(), UID: o.GetUID()},
 	}, metav1.CreateOptions{}))(r)
@@ -398,7 +400,7 @@ func meshFaults() map[string]func(rig) {
 		"node without an agent": func(r rig) {
 			onSecondNode(r)
 			r.expect(outcome{agents: "failed … Node node-2: has pods of managed namespaces, but no agent … mesh.agent.nodeSelector"})
-			set := must(r.client.AppsV1().DaemonSets(namespace).Get(r.ctx(), "aether-agent", metav1.GetOptions{}))(r)
+			set := must.Get(r.client.AppsV1().DaemonSets(namespace).Get(r.ctx(), "aether-agent", metav1.GetOptions{}))(r)
 			r.event("DaemonSet", set, "FailedCreate", `violates PodSecurity "restricted:latest"`)
 			desired := func(n string) {
 				r.kubectl("", "patch", "-n", namespace, "daemonset/aether-agent", "--subresource=status", "-p", `{"status":{"desiredNumberScheduled":`+n+`}}`)
@@ -418,7 +420,7 @@ func meshFaults() map[string]func(rig) {
 			})
 		},
 		"registrar down": func(r rig) {
-			p := must(r.client.CoreV1().Pods(namespace).Get(r.ctx(), "registrar-1", metav1.GetOptions{}))(r)
+			p := must.Get(r.client.CoreV1().Pods(namespace).Get(r.ctx(), "registrar-1", metav1.GetOptions{}))(r)
 			ports := r.ports[p.Name]
 			r.Cleanup(func() { r.ports[p.Name] = ports })
 			r.stub(p, health.State{State: health.NotReady, Checks: []fleet.Check{{Name: "backend", State: fleet.CheckFailed, Reason: "cannot list pods"}}})
@@ -444,7 +446,7 @@ func testLimitedUser(r rig) {
 		want[name] = "ok"
 	}
 	want[spire] = "skipped NotApplicable"
-	r.eventually(func() string { _, err := r.try(as("lister")); return strings.TrimPrefix(fmt.Sprint(err), "<nil>") })
+	wait.For(r, "the role is in effect", func() error { _, err := r.try(as("lister")); return err }, wait.Timeout(waitTimeout))
 	if r.expect(want, as("lister")).Complete {
 		r.Error("the report is marked as complete")
 	}
@@ -463,9 +465,9 @@ func testStuckRotation(r rig) {
 	client := r.connect(remote.Pod{Name: "controller-1"}, remote.InspectPort)
 	defer client.Close()
 	var status rotation.Status
-	must(0, client.Get(r.ctx(), inspect.CAPath, &status))(r)
-	secret := must(cakube.NewSecret(cakube.SecretConfig{Client: r.server.Config, Namespace: namespace, Name: cakube.DefaultSecret}))(r)
-	must(0, secret.SetRequest(r.ctx(), must(json.Marshal(ca.Request{Replace: status.CA.ID}))(r)))(r)
+	must.NoError(r, client.Get(r.ctx(), inspect.CAPath, &status))
+	secret := must.Get(cakube.NewSecret(cakube.SecretConfig{Client: r.server.Config, Namespace: namespace, Name: cakube.DefaultSecret}))(r)
+	must.NoError(r, secret.SetRequest(r.ctx(), must.Get(json.Marshal(ca.Request{Replace: status.CA.ID}))(r)))
 	r.expect(blocked(outcome{caRotation: "ok … step prepare", caSecret: "ok", trustBundle: "ok"}))
 	r.expect(blocked(outcome{caRotation: "warning … offline … is not connected, and has blocked step prepare … aetherctl ca status"}), after(2*slowStep))
 	r.expect(blocked(outcome{caRotation: "failed … offline … beyond its deadline … aetherctl ca status"}), after(25*time.Hour))
@@ -499,11 +501,11 @@ func testControllerDown(r rig) {
 // testOtherReleases applies the chart with other values. No controller runs for these releases.
 func testOtherReleases(r rig) {
 	result := func(name string, options ...option) Check {
-		checks := must(r.try(options...))(r).Checks
+		checks := must.Get(r.try(options...))(r).Checks
 		return checks[slices.IndexFunc(checks, func(c Check) bool { return c.Name == name })]
 	}
 	want := func(name, text string, options ...option) {
-		r.eventually(func() string { return mismatch(Report{Checks: []Check{result(name, options...)}}, outcome{name: text}) })
+		wait.Equal(r, "the difference from the expected result", "", func() string { return mismatch(Report{Checks: []Check{result(name, options...)}}, outcome{name: text}) }, wait.Timeout(waitTimeout))
 	}
 	want(conflicts, "warning … already installed … helm upgrade", planning(Plan{}))
 	want(conflicts, "failed … release aether in namespace aether-system also manages GatewayClass coxswain, all namespaces … already runs the mesh", planning(Plan{Mesh: true}), in("second"))

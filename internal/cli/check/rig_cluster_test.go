@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -36,6 +37,8 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -68,21 +71,10 @@ type state struct {
 	dialled int                          // connections to pods
 }
 
-// must returns a function that fails the test on an error and otherwise returns the value.
-func must[T any](value T, err error) func(rig) T {
-	return func(r rig) T {
-		r.Helper()
-		if err != nil {
-			r.Fatal(err)
-		}
-		return value
-	}
-}
-
 func newRig(t *testing.T) rig {
 	r := rig{t, &state{server: apiserver.Start(t), ports: map[string]map[uint16]string{}}}
-	r.client = must(kubernetes.NewForConfig(r.server.Config))(r)
-	r.dir = must(os.MkdirTemp("", "ac"))(r) //nolint:usetesting // Unix socket paths must be short
+	r.client = must.Get(kubernetes.NewForConfig(r.server.Config))(r)
+	r.dir = must.Get(os.MkdirTemp("", "ac"))(r) //nolint:usetesting // Unix socket paths must be short
 	t.Cleanup(func() { _ = os.RemoveAll(r.dir) })
 	r.tree, r.programs = root, r.dir
 	r.streamPort, r.bootstrapPort, r.webhookPort = r.port(), r.port(), r.port()
@@ -100,7 +92,7 @@ func (r rig) ctx() context.Context { return context.WithoutCancel(r.Context()) }
 
 func (r rig) kubectl(input string, args ...string) string {
 	r.Helper()
-	return must(r.server.Kubectl(r.ctx(), input, args...))(r)
+	return must.Get(r.server.Kubectl(r.ctx(), input, args...))(r)
 }
 
 func (r rig) apply(manifest string) {
@@ -136,16 +128,16 @@ func (r rig) replace(object, path, value string) {
 
 func (r rig) render(namespace string, values ...string) string {
 	r.Helper()
-	helm := must(build.Helm(root).Find(must(build.Cache())(r)))(r)
+	helm := must.Get(build.Helm(root).Find(must.Get(build.Cache())(r)))(r)
 	cmd := exec.CommandContext(r.Context(), helm, "template", "aether", r.tree+"/charts/aether", "--namespace", namespace, "--set", strings.Join(values, ","))
 	cmd.Stderr = r.Output()
-	return fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}\n---\n%s", namespace, must(cmd.Output())(r))
+	return fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}\n---\n%s", namespace, must.Get(cmd.Output())(r))
 }
 
 func (r rig) write(name string, content []byte) string {
 	path := filepath.Join(r.dir, name)
-	must(0, os.MkdirAll(filepath.Dir(path), 0o700))(r)
-	must(0, os.WriteFile(path, content, 0o600))(r)
+	must.NoError(r, os.MkdirAll(filepath.Dir(path), 0o700))
+	must.NoError(r, os.WriteFile(path, content, 0o600))
 	return path
 }
 
@@ -154,15 +146,15 @@ func (r rig) pod(workload, name string, change func(*corev1.Pod)) *corev1.Pod {
 	r.Helper()
 	var template corev1.PodTemplateSpec
 	if workload == "aether-agent" {
-		template = must(r.client.AppsV1().DaemonSets(namespace).Get(r.ctx(), workload, metav1.GetOptions{}))(r).Spec.Template
+		template = must.Get(r.client.AppsV1().DaemonSets(namespace).Get(r.ctx(), workload, metav1.GetOptions{}))(r).Spec.Template
 	} else {
-		template = must(r.client.AppsV1().Deployments(namespace).Get(r.ctx(), workload, metav1.GetOptions{}))(r).Spec.Template
+		template = must.Get(r.client.AppsV1().Deployments(namespace).Get(r.ctx(), workload, metav1.GetOptions{}))(r).Spec.Template
 	}
 	p := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
 	if p.Name, p.Spec.NodeName = name, "node-1"; change != nil {
 		change(p)
 	}
-	p = must(r.client.CoreV1().Pods(namespace).Create(r.ctx(), p, metav1.CreateOptions{}))(r)
+	p = must.Get(r.client.CoreV1().Pods(namespace).Create(r.ctx(), p, metav1.CreateOptions{}))(r)
 	r.Cleanup(func() { r.deletePod(name) })
 	return p
 }
@@ -176,9 +168,9 @@ func (r rig) deletePod(name string) {
 
 func (r rig) setStatus(p *corev1.Pod, change func(*corev1.PodStatus)) {
 	r.Helper()
-	p = must(r.client.CoreV1().Pods(namespace).Get(r.ctx(), p.Name, metav1.GetOptions{}))(r)
+	p = must.Get(r.client.CoreV1().Pods(namespace).Get(r.ctx(), p.Name, metav1.GetOptions{}))(r)
 	change(&p.Status)
-	must(r.client.CoreV1().Pods(namespace).UpdateStatus(r.ctx(), p, metav1.UpdateOptions{}))(r)
+	must.Get(r.client.CoreV1().Pods(namespace).UpdateStatus(r.ctx(), p, metav1.UpdateOptions{}))(r)
 }
 
 // setState sets the state of a pod's first container.
@@ -210,7 +202,7 @@ func (r rig) start(p *corev1.Pod, program string, env, args []string) (stop func
 	cmd := exec.Command(program, args...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = env, &log, &log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	must(0, cmd.Start())(r)
+	must.NoError(r, cmd.Start())
 	stop = sync.OnceFunc(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
@@ -224,7 +216,7 @@ func (r rig) start(p *corev1.Pod, program string, env, args []string) (stop func
 }
 
 func (r rig) token(p *corev1.Pod, audiences ...string) string {
-	return must(r.client.CoreV1().ServiceAccounts(namespace).CreateToken(r.ctx(), p.Spec.ServiceAccountName, &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
+	return must.Get(r.client.CoreV1().ServiceAccounts(namespace).CreateToken(r.ctx(), p.Spec.ServiceAccountName, &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
 		Audiences: audiences, BoundObjectRef: &authenticationv1.BoundObjectReference{Kind: "Pod", APIVersion: "v1", Name: p.Name, UID: p.UID},
 	}}, metav1.CreateOptions{}))(r).Status.Token
 }
@@ -233,10 +225,10 @@ func (r rig) token(p *corev1.Pod, audiences ...string) string {
 func (r rig) controller(name, ip string, flags ...string) (stop func()) {
 	r.Helper()
 	p := r.pod(controllerDeployment, name, nil)
-	config := must(clientcmd.LoadFromFile(r.server.Kubeconfig))(r)
+	config := must.Get(clientcmd.LoadFromFile(r.server.Kubeconfig))(r)
 	config.AuthInfos[config.Contexts[config.CurrentContext].AuthInfo] = &clientcmdapi.AuthInfo{Token: r.token(p)}
-	template := must(r.client.CoreV1().ConfigMaps(namespace).Get(r.ctx(), "aether-proxy-template", metav1.GetOptions{}))(r)
-	for key, value := range must(r.client.CoreV1().Secrets(namespace).Get(r.ctx(), "aether-controller-webhook", metav1.GetOptions{}))(r).Data {
+	template := must.Get(r.client.CoreV1().ConfigMaps(namespace).Get(r.ctx(), "aether-proxy-template", metav1.GetOptions{}))(r)
+	for key, value := range must.Get(r.client.CoreV1().Secrets(namespace).Get(r.ctx(), "aether-controller-webhook", metav1.GetOptions{}))(r).Data {
 		r.write(name+"/webhook/"+key, value)
 	}
 	env := []string{"POD_NAME=" + name}
@@ -245,7 +237,7 @@ func (r rig) controller(name, ip string, flags ...string) (stop func()) {
 	}
 	inspectPort, healthAddress := r.port(), ip+":"+r.port()
 	args := slices.Concat(p.Spec.Containers[0].Args, []string{
-		"--kubeconfig=" + r.write(name+"/kubeconfig", must(clientcmd.Write(*config))(r)), "--proxy-template=" + r.write(name+"/pod.yaml", []byte(template.Data["pod.yaml"])),
+		"--kubeconfig=" + r.write(name+"/kubeconfig", must.Get(clientcmd.Write(*config))(r)), "--proxy-template=" + r.write(name+"/pod.yaml", []byte(template.Data["pod.yaml"])),
 		"--bind=" + firstIP, "--discovery-bind=" + ip, "--inspect-port=" + inspectPort, "--health-probe-bind-address=" + healthAddress, "--metrics-bind-address=",
 		"--webhook-bind-address=" + ip + ":" + r.webhookPort, "--webhook-certificate-dir=" + filepath.Join(r.dir, name, "webhook"), "--access-log=",
 	}, flags)
@@ -262,7 +254,7 @@ func (r rig) controller(name, ip string, flags ...string) (stop func()) {
 func (r rig) proxy(p *corev1.Pod, controllerIP string, withEnvoy bool) {
 	r.Helper()
 	spec, file := &pod{Pod: *p}, func(name string) string { return filepath.Join(r.dir, p.Name, name) }
-	bundle := must(r.client.CoreV1().ConfigMaps(namespace).Get(r.ctx(), "coxswain-discovery-trust", metav1.GetOptions{}))(r)
+	bundle := must.Get(r.client.CoreV1().ConfigMaps(namespace).Get(r.ctx(), "coxswain-discovery-trust", metav1.GetOptions{}))(r)
 	port := r.port()
 	r.running(p, "", "127.0.0.1:"+port, "127.0.0.1:"+port)
 	r.start(p, filepath.Join(r.programs, "aether-proxy"), nil, []string{
@@ -276,12 +268,12 @@ func (r rig) proxy(p *corev1.Pod, controllerIP string, withEnvoy bool) {
 	if !withEnvoy {
 		return
 	}
-	r.eventually(func() string {
+	wait.For(r, "Envoy has its bootstrap file", func() error {
 		if _, err := os.Stat(file("envoy.json")); err != nil {
-			return err.Error()
+			return err
 		}
-		return ""
-	})
+		return nil
+	}, wait.Timeout(waitTimeout))
 	if os.Getenv("AETHER_ENVOY") == "" {
 		r.Fatal("AETHER_ENVOY is not set: run make apiserver-test")
 	}
@@ -312,7 +304,7 @@ func (r rig) connect(p remote.Pod, port uint16) *inspect.Client {
 // probe runs the readiness probes, and updates the pods' conditions and the Services' endpoints.
 func (r rig) probe() {
 	r.Helper()
-	pods := must(r.client.CoreV1().Pods(namespace).List(r.ctx(), metav1.ListOptions{}))(r).Items
+	pods := must.Get(r.client.CoreV1().Pods(namespace).List(r.ctx(), metav1.ListOptions{}))(r).Items
 	readyRoles := map[string]bool{}
 	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	for _, p := range pods {
@@ -343,30 +335,13 @@ func (r rig) endpoints(service string, ready bool, ports map[string]string) {
 		Endpoints:   []endpointsv1.Endpoint{{Addresses: []string{"192.0.2.1"}, Conditions: endpointsv1.EndpointConditions{Ready: &ready}}},
 	}
 	for name, port := range ports {
-		slice.Ports = append(slice.Ports, endpointsv1.EndpointPort{Name: &name, Port: new(int32(must(strconv.Atoi(port))(r)))})
+		slice.Ports = append(slice.Ports, endpointsv1.EndpointPort{Name: &name, Port: new(int32(must.Get(strconv.Atoi(port))(r)))})
 	}
 	api := r.client.DiscoveryV1().EndpointSlices(namespace)
 	if old, err := api.Get(r.ctx(), service, metav1.GetOptions{}); err != nil {
-		must(api.Create(r.ctx(), slice, metav1.CreateOptions{}))(r)
+		must.Get(api.Create(r.ctx(), slice, metav1.CreateOptions{}))(r)
 	} else if *old.Endpoints[0].Conditions.Ready != ready {
-		must(api.Update(r.ctx(), slice, metav1.UpdateOptions{}))(r)
-	}
-}
-
-func (r rig) eventually(problem func() string) {
-	r.Helper()
-	tick, deadline := time.NewTicker(200*time.Millisecond), time.After(waitTimeout)
-	defer tick.Stop()
-	for {
-		why := problem()
-		if why == "" {
-			return
-		}
-		select {
-		case <-deadline:
-			r.Fatal(why)
-		case <-tick.C:
-		}
+		must.Get(api.Update(r.ctx(), slice, metav1.UpdateOptions{}))(r)
 	}
 }
 
@@ -396,18 +371,18 @@ func (r rig) try(options ...option) (Report, error) {
 func (r rig) expect(want outcome, options ...option) (report Report) {
 	r.Helper()
 	var text strings.Builder
-	r.eventually(func() string {
+	wait.For(r, "the report is as expected", func() error {
 		if len(r.ports) > 0 {
 			r.probe()
 		}
-		report = must(r.try(options...))(r)
+		report = must.Get(r.try(options...))(r)
 		text.Reset()
-		must(0, report.Print(&text))(r)
+		must.NoError(r, report.Print(&text))
 		if why := mismatch(report, want); why != "" {
-			return why + "\n" + text.String()
+			return errors.New(why + "\n" + text.String())
 		}
-		return ""
-	})
+		return nil
+	}, wait.Timeout(waitTimeout))
 	if strings.Contains(text.String(), "PRIVATE KEY") {
 		r.Error("the report contains a key")
 	}

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/identity/attest"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/statedir"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -50,18 +51,12 @@ func TestIssueTokenRotatesTheProxyToken(t *testing.T) {
 	var out bytes.Buffer
 	in := &Instance{c: Config{State: d, Out: &out}}
 	n := in.newPrinter()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(in.issueToken(t.Context(), n))
+	must.NoError(t, in.issueToken(t.Context(), n))
 	first, ok := accepted(t, d)
 	if !ok {
 		t.Fatal("the first token is not accepted")
 	}
-	must(in.issueToken(t.Context(), n))
+	must.NoError(t, in.issueToken(t.Context(), n))
 	second, ok := accepted(t, d)
 	if !ok || second == first {
 		t.Errorf("after a restart: token reused = %v, token rejected = %v", second == first, !ok)
@@ -71,16 +66,16 @@ func TestIssueTokenRotatesTheProxyToken(t *testing.T) {
 	}
 	for _, path := range []string{d.Tokens(), d.Token()} { // make each file unwritable in turn
 		text, err := os.ReadFile(path)
-		must(err)
+		must.NoError(t, err)
 		aside := path + ".aside"
-		must(os.Rename(path, aside))
-		must(os.MkdirAll(filepath.Join(path, "in the way"), 0o700))
+		must.NoError(t, os.Rename(path, aside))
+		must.NoError(t, os.MkdirAll(filepath.Join(path, "in the way"), 0o700))
 		if err := in.issueToken(t.Context(), n); err == nil {
 			t.Errorf("issueToken succeeded although %s is unusable", path)
 		}
-		must(os.RemoveAll(path))
-		must(os.WriteFile(path, text, 0o600))
-		must(os.Remove(aside))
+		must.NoError(t, os.RemoveAll(path))
+		must.NoError(t, os.WriteFile(path, text, 0o600))
+		must.NoError(t, os.Remove(aside))
 	}
 }
 

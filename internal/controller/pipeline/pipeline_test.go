@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestBatchReachesCacheStatusesAndRecorder(t *testing.T) {
@@ -183,7 +184,7 @@ func TestBisectionDoesNotDelayBatches(t *testing.T) {
 	r := newRig(t)
 	r.apply(all(10, 1))
 	gw := object.Key{Kind: object.Gateway, Namespace: "apps", Name: "own"}
-	own := must(scope.Gateway("apps", "own"))
+	own := must.OrPanic(scope.Gateway("apps", "own"))
 	e := rejecter("proxy", "r3=2")
 	r.connect(e)
 	r.until("all run", func() bool { return r.settled("proxy") })
@@ -300,10 +301,10 @@ func TestRandomEditsAndRestartsRemoveNoWorkingRoute(t *testing.T) {
 
 func TestSharedResourceReachesEveryScope(t *testing.T) {
 	r := newRig(t)
-	trust := must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{{1}}}))
+	trust := must.OrPanic(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{{1}}}))
 	r.cache.Share(trust)
 	gw := object.Key{Kind: object.Gateway, Namespace: "apps", Name: "own"}
-	own := must(scope.Gateway("apps", "own"))
+	own := must.OrPanic(scope.Gateway("apps", "own"))
 	r.p.Apply(pipeline.Batch{Synced: true, Changes: []object.Change{{Key: gw, Object: &gatewayv1.Gateway{Spec: gatewayv1.GatewaySpec{GatewayClassName: "coxswain"}}}}})
 	for _, s := range []scope.Scope{scope.SharedPool(), own} {
 		if !slices.ContainsFunc(r.cache.Resources(s), func(res *resource.Resource) bool { return res.Name == trust.Name }) {
@@ -317,7 +318,7 @@ func TestSharedResourceReachesEveryScope(t *testing.T) {
 		t.Errorf("DedicatedIn: %v", got)
 	}
 
-	renewed := must(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{{2}}}))
+	renewed := must.OrPanic(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: [][]byte{{2}}}))
 	r.cache.Share(renewed)
 	for _, res := range r.cache.Resources(own) {
 		if res.Name == trust.Name && res.Hash != renewed.Hash {

@@ -24,6 +24,8 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // graph is a fake routing graph. It builds one shared resource that lists every route's name and
@@ -44,7 +46,7 @@ func (g *graph) Update(changes []object.Change, held map[object.Key]object.Objec
 		}
 		d.Statuses = append(d.Statuses, routing.Status{Key: c.Key})
 		if s, err := scope.Gateway(c.Key.Namespace, c.Key.Name); c.Key.Kind == object.Gateway && err == nil {
-			r := must(resource.New(c.Key.Name, &discoveryv1.Scope{}))
+			r := must.OrPanic(resource.New(c.Key.Name, &discoveryv1.Scope{}))
 			if c.Object == nil {
 				d.Resources[s] = resource.Delta{Removed: []resource.Name{r.Name}}
 			} else {
@@ -82,7 +84,7 @@ func (g *graph) built() map[resource.Name]*resource.Resource {
 	shared := inventory("shared", routes)
 	out[shared.Name] = shared
 	for k := range routes {
-		r := must(resource.New("own of "+k.Name, &discoveryv1.Scope{}))
+		r := must.OrPanic(resource.New("own of "+k.Name, &discoveryv1.Scope{}))
 		out[r.Name] = r
 	}
 	return out
@@ -108,7 +110,7 @@ func inventory(name string, routes map[object.Key]object.Object) *resource.Resou
 	for _, k := range keys {
 		m.Resources = append(m.Resources, &discoveryv1.ResourceRef{Name: fmt.Sprintf("%s=%d", k.Name, routes[k].GetGeneration())})
 	}
-	return must(resource.New(name, m, keys...))
+	return must.OrPanic(resource.New(name, m, keys...))
 }
 
 // contents returns the "name=generation" entries of a resource.
@@ -126,8 +128,6 @@ func contents(r *resource.Resource) []string {
 
 // statuses is a pipeline.Statuses that records its calls.
 type statuses struct {
-	pulses chan struct{}
-
 	mu       sync.Mutex // guards the fields below
 	updates  []object.Key
 	held     map[object.Key]string
@@ -166,13 +166,8 @@ func (s *statuses) reportedRejected() []resource.Name {
 	return slices.Clone(s.rejected)
 }
 
-func (s *statuses) ProxiesChanged() {
-	select {
-	case s.pulses <- struct{}{}:
-	default: // a signal is already pending
-	}
-}
-func (s *statuses) PortsChanged() {}
+func (s *statuses) ProxiesChanged() {}
+func (s *statuses) PortsChanged()   {}
 
 // recorder is a pipeline.Recorder that records its calls.
 type recorder struct {
@@ -356,13 +351,13 @@ func (e *envoy) serve(ctx context.Context, s *cache.Subscription) error {
 	defer s.Close()
 	rejected := map[resource.Name]resource.Rejection{}
 	for {
-		snap, wait, err := s.Next()
+		snap, more, err := s.Next()
 		if err != nil {
 			return err
 		}
-		if wait != nil {
+		if more != nil {
 			select {
-			case <-wait:
+			case <-more:
 				continue
 			case <-ctx.Done():
 				return nil
@@ -387,13 +382,6 @@ func (e *envoy) serve(ctx context.Context, s *cache.Subscription) error {
 			return err
 		}
 	}
-}
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
 }
 
 // publisher wraps the snapshot cache and checks that every published shared resource contains the
@@ -454,12 +442,12 @@ func newStrictRig(t *testing.T, bad func(content string) bool) *rig {
 
 // start starts a controller whose only state is the store.
 func (r *rig) start() {
-	r.cache, r.statuses, r.recorder = cache.New(cache.Config{}), &statuses{pulses: make(chan struct{}, 1)}, &recorder{}
+	r.cache, r.statuses, r.recorder = cache.New(cache.Config{}), &statuses{}, &recorder{}
 	g := newGraph()
 	w := publisher{Cache: r.cache, graph: g, bad: r.bad, onMissing: func(content string) {
 		r.t.Errorf("the shared resource was published without the valid route %s", content)
 	}}
-	r.p = must(pipeline.New(pipeline.Config{Graph: g, Cache: w, Statuses: r.statuses, Recorder: r.recorder, Store: r.store}))
+	r.p = must.OrPanic(pipeline.New(pipeline.Config{Graph: g, Cache: w, Statuses: r.statuses, Recorder: r.recorder, Store: r.store}))
 	var cancel context.CancelFunc
 	r.ctx, cancel = context.WithCancel(context.Background())
 	r.parts = &sync.WaitGroup{}
@@ -588,15 +576,7 @@ func (r *rig) settled(id string) bool {
 // until waits until ok is true.
 func (r *rig) until(what string, ok func() bool) {
 	r.t.Helper()
-	late := time.After(20 * time.Second)
-	tick := time.NewTicker(5 * time.Millisecond) // not every state change causes a pulse
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-r.statuses.pulses:
-		case <-tick.C:
-		case <-late:
-			r.t.Fatalf("gave up waiting until %s; the cache has %v, held is %v", what, r.current(), r.statuses.quarantined())
-		}
-	}
+	wait.Until(r.t, what, ok, wait.Dump(func() string {
+		return fmt.Sprintf("the cache has %v, held is %v", r.current(), r.statuses.quarantined())
+	}))
 }

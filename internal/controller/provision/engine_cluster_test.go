@@ -32,11 +32,11 @@ import (
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/kube"
 	"aether.io/aether/test/cluster/apiserver"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
-	shop        = "shop"
-	testTimeout = time.Minute
+	shop = "shop"
 )
 
 // realCluster runs an engine against a real API server. The test stands in for the load balancer and
@@ -142,21 +142,7 @@ func (c *realCluster) want(desired ...infra.Spec) {
 // eventually polls until the check returns an empty string, or fails with its last result.
 func (c *realCluster) eventually(what string, wrong func() string) {
 	c.Helper()
-	ctx, cancel := context.WithTimeout(c.Context(), testTimeout)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		why := wrong()
-		if why == "" {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			c.Fatalf("%s: not after %s: %s\n%s", what, testTimeout, why, c.state())
-		case <-tick.C:
-		}
-	}
+	wait.Equal(c, what, "", wrong, wait.Dump(c.state))
 }
 
 func (c *realCluster) state() string {

@@ -31,6 +31,8 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -39,13 +41,6 @@ const (
 	controllerID = "spiffe://test.example/ns/system/sa/aether-controller"
 	proxyID      = "spiffe://test.example/ns/system/sa/coxswain-shared-proxy"
 )
-
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
 
 // replica is a roster with a real stream listener and snapshot cache. It fakes the CA and the pipeline.
 type replica struct {
@@ -119,7 +114,7 @@ func (r *replica) certificate() *tls.Certificate {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return keypair.New(r.t, &x509.Certificate{
-		NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(r.lifetime), URIs: []*url.URL{must(url.Parse(r.id))},
+		NotBefore: time.Now().Add(-time.Minute), NotAfter: time.Now().Add(r.lifetime), URIs: []*url.URL{must.OrPanic(url.Parse(r.id))},
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}, r.signer).TLS()
 }
@@ -139,9 +134,9 @@ func start(t *testing.T, name string, ca *keypair.Pair, old bool) *replica {
 		signer: ca, roots: svid.NewBundle(ca.Cert), id: controllerID, lifetime: time.Hour, changed: make(chan struct{}),
 	}
 	r.cache.SetSynced()
-	domain := must(svid.ParseTrustDomain("test.example"))
-	r.Roster = must(roster.New(roster.Config{
-		Name: name, ID: must(svid.ControllerID(domain, "system")), CA: r, Clients: r, Quarantine: r, OnChange: func() {}, Registerer: r.metrics,
+	domain := must.OrPanic(svid.ParseTrustDomain("test.example"))
+	r.Roster = must.OrPanic(roster.New(roster.Config{
+		Name: name, ID: must.OrPanic(svid.ControllerID(domain, "system")), CA: r, Clients: r, Quarantine: r, OnChange: func() {}, Registerer: r.metrics,
 		Certificate: func() (*tls.Certificate, error) { r.dials.Add(1); return r.certificate(), nil },
 	}))
 	config := server.Config{
@@ -153,13 +148,13 @@ func start(t *testing.T, name string, ca *keypair.Pair, old bool) *replica {
 	if !old {
 		config.Roster = r.Roster
 	}
-	l := must(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
+	l := must.OrPanic(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0"))
 	r.peer = ha.Peer{Endpoint: ha.Endpoint{Name: name, Address: l.Addr().String()}, Ready: true, Serving: true}
 	serving := r.serverTLS()
 	serving.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return r.serverTLS(), nil }
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { _ = must(server.New(config)).Serve(ctx, l, serving) })
+	running.Go(func() { _ = must.OrPanic(server.New(config)).Serve(ctx, l, serving) })
 	running.Go(func() { _ = r.Run(ctx) })
 	r.stop = func() { cancel(); running.Wait() }
 	t.Cleanup(r.stop)
@@ -168,15 +163,7 @@ func start(t *testing.T, name string, ca *keypair.Pair, old bool) *replica {
 
 func (r *replica) until(what string, ok func() bool) {
 	r.t.Helper()
-	late, tick := time.After(20*time.Second), time.NewTicker(5*time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-late:
-			r.t.Fatalf("gave up waiting until %s; replicas %+v, clients %+v", what, r.Replicas(), r.cache.Clients())
-		}
-	}
+	wait.For(r.t, what, func() error { return wait.Expect(ok(), "replicas %+v, clients %+v", r.Replicas(), r.cache.Clients()) })
 }
 
 // other returns the state of the one other replica, which sorts last.
@@ -194,12 +181,12 @@ func pair(t *testing.T) (a, b *replica) {
 
 func TestStateReachesTheOtherReplica(t *testing.T) {
 	a, b := pair(t)
-	bad, slow := must(resource.New("bad", &discoveryv1.Renew{})), must(resource.New("slow", &discoveryv1.Renew{}))
+	bad, slow := must.OrPanic(resource.New("bad", &discoveryv1.Renew{})), must.OrPanic(resource.New("slow", &discoveryv1.Renew{}))
 	for _, r := range []*replica{a, b} {
 		r.cache.Publish(map[scope.Scope]resource.Delta{scope.SharedPool(): {Changed: []*resource.Resource{bad, slow}}}, resource.Watermark{})
 	}
 	peer := fleet.Peer{ID: "p", PodUID: "u", Node: "n", Identity: proxyID, Addr: "addr", Serial: "01", NotAfter: time.Now(), EnvoyVersion: "e", BuildVersion: "v"}
-	sub := must(b.cache.Subscribe(t.Context(), scope.SharedPool(), peer, snapshot.ClientState{}, nil))
+	sub := must.OrPanic(b.cache.Subscribe(t.Context(), scope.SharedPool(), peer, snapshot.ClientState{}, nil))
 	snap, _, _ := sub.Next()
 	outcome := resource.Outcome{Pending: []resource.Name{slow.Name}, Refused: []resource.Rejection{{Name: bad.Name, Detail: "no"}}}
 	if err := sub.Answer(snapshot.Response{Nonce: snap.Nonce, Version: snap.Version, Outcome: outcome}); err != nil {
@@ -227,7 +214,7 @@ func TestStateReachesTheOtherReplica(t *testing.T) {
 	b.stop()
 	a.until("b is lost", func() bool { return a.Partial() && !a.cache.Proxies()[0].Connected })
 	states := map[string]float64{}
-	for _, m := range must(a.metrics.Gather())[0].GetMetric() {
+	for _, m := range must.OrPanic(a.metrics.Gather())[0].GetMetric() {
 		states[m.GetLabel()[0].GetValue()] = m.GetGauge().GetValue()
 	}
 	if diff := cmp.Diff(map[string]float64{"connected": 1, "unreachable": 1}, states); diff != "" {

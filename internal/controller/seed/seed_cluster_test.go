@@ -7,16 +7,14 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/controller/seed"
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/wait"
 )
-
-const testTimeout = time.Minute
 
 // rbac grants the chart's permissions, plus get on ConfigMaps.
 const rbac = `
@@ -66,21 +64,6 @@ func (r rig) record() string {
 	return r.get("configmap", "aether-seeded", `{.data.MeshConfig\.default}`)
 }
 
-func (r rig) eventually(what string, is func() bool) {
-	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), testTimeout)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !is() {
-		select {
-		case <-ctx.Done():
-			r.Fatalf("%s: not after %s; the record says %q", what, testTimeout, r.record())
-		case <-tick.C:
-		}
-	}
-}
-
 // seeder returns a fresh Seeder, as a new leader would have.
 func (r rig) seeder() *seed.Seeder {
 	r.Helper()
@@ -108,7 +91,7 @@ func TestDefaultMeshConfigIsCreatedOnce(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- r.seeder().Run(ctx) }()
 	r.kubectl("", "apply", "--server-side", "-f", root+"/charts/crds/templates")
-	r.eventually("it is made", func() bool { return r.record() == seed.Created })
+	wait.Equal(r, "the record", seed.Created, r.record)
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("Run: %v", err)

@@ -16,6 +16,8 @@ import (
 	featuretesting "k8s.io/client-go/features/testing"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
+
+	"aether.io/aether/test/framework/must"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -26,13 +28,6 @@ var (
 	startup = corev1.Taint{Key: key, Effect: corev1.TaintEffectNoSchedule}
 	other   = corev1.Taint{Key: "dedicated", Effect: corev1.TaintEffectNoSchedule}
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func readyNode(taints ...corev1.Taint) *corev1.Node {
 	return &corev1.Node{
@@ -52,7 +47,7 @@ func readyAgent() *corev1.Pod {
 func newRemover(t *testing.T, client *fake.Clientset) *Remover {
 	t.Helper()
 	r, err := New(Config{Client: client.CoreV1(), Key: key, Namespace: "aether-system", Agents: "component=agent"})
-	must(t, err)
+	must.NoError(t, err)
 	return r
 }
 
@@ -71,7 +66,7 @@ func start(t *testing.T, client *fake.Clientset) {
 func expectTaints(t *testing.T, client *fake.Clientset, want ...corev1.Taint) {
 	t.Helper()
 	node, err := client.CoreV1().Nodes().Get(t.Context(), "node-1", metav1.GetOptions{})
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff(want, node.Spec.Taints); diff != "" {
 		t.Fatalf("taints (-want +got):\n%s", diff)
 	}
@@ -98,7 +93,7 @@ func TestTaintStaysUntilTheNodesAgentIsReady(t *testing.T) {
 				expectTaints(t, client, taints...)
 
 				_, err := client.CoreV1().Nodes().Update(t.Context(), readyNode(taints...), metav1.UpdateOptions{})
-				must(t, errors.Join(err, client.Tracker().Add(readyAgent())))
+				must.NoError(t, errors.Join(err, client.Tracker().Add(readyAgent())))
 				synctest.Wait()
 				expectTaints(t, client, other)
 			})

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // files watches a new, empty directory until the test ends.
@@ -38,18 +40,12 @@ func files(t *testing.T) (f *Files, dir string) {
 // serves waits until the server presents the given certificate.
 func (r *rig) serves(want *tls.Certificate) {
 	r.Helper()
-	deadline := time.Now().Add(testTimeout)
-	for {
+	wait.For(r, "the certificate is served", func() error {
 		c := r.dial()
+		defer c.Close()
 		got := c.(*tls.Conn).ConnectionState().PeerCertificates[0]
-		_ = c.Close()
-		if got.Equal(want.Leaf) {
-			return
-		}
-		if time.Now().After(deadline) {
-			r.Fatalf("serving serial %s, want %s", got.SerialNumber, want.Leaf.SerialNumber)
-		}
-	}
+		return wait.Expect(got.Equal(want.Leaf), "got serial %s, want %s", got.SerialNumber, want.Leaf.SerialNumber)
+	})
 }
 
 // Certificate files may appear late, be corrupted and be replaced without any review failing.
@@ -59,11 +55,11 @@ func TestFilesAreReloaded(t *testing.T) {
 	if err := r.CheckCertificate(); err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("without files: %v", err)
 	}
-	r.eventually(r.CheckListening) // listens even without a certificate
+	wait.For(r, "the server listens", r.CheckListening) // listens even without a certificate
 	a := newAuthority(t)
 	one, two := a.issue(time.Now().Add(time.Hour)), a.issue(time.Now().Add(2*time.Hour))
 	write(t, dir, one)
-	r.eventually(func() error { return r.CheckCertificate() })
+	wait.For(r, "the certificate is loaded", r.CheckCertificate)
 	r.serves(one)
 	if got := r.notAfter(); got != float64(one.Leaf.NotAfter.Unix()) {
 		t.Errorf("unexpected expiry metric %v", got)
@@ -72,7 +68,7 @@ func TestFilesAreReloaded(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, CertFile), []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually(func() error {
+	wait.For(r, "the files are read again", func() error {
 		if _, err := f.Certificate(); err == nil {
 			return errors.New("the corrupt file is not detected")
 		}
@@ -86,23 +82,6 @@ func TestFilesAreReloaded(t *testing.T) {
 	r.serves(two)
 	if got := r.ask(review("CREATE", meshConfigJSON("shop", "default", "{}"), nil)); !got.Allowed {
 		t.Error("denied over a connection that is older than the certificate")
-	}
-}
-
-func (r *rig) eventually(is func() error) {
-	r.Helper()
-	deadline := time.Now().Add(testTimeout)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := is()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			r.Fatalf("not in time: %v", err)
-		}
-		<-tick.C
 	}
 }
 

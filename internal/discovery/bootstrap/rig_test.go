@@ -244,14 +244,3 @@ func (r *rig) counts() map[string]float64 {
 	}
 	return out
 }
-
-// await polls cond until it is true. Use it for work that the server does after responding.
-func await(t testing.TB, what string, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !cond(); {
-		if time.Now().After(end) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-		<-time.After(time.Millisecond)
-	}
-}

@@ -36,6 +36,7 @@ import (
 	"aether.io/aether/internal/identity/attest"
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/test/framework/wait"
 )
 
 // verify verifies the response's chain against its trust bundle and returns the leaf and its identity.
@@ -308,7 +309,7 @@ func TestOversizedRequestIsRejectedAndAudited(t *testing.T) {
 	req.CsrDer = append(req.CsrDer, make([]byte, 64<<10)...)
 	_, err := client.Bootstrap(callContext(t), req)
 	wantCode(t, err, codes.ResourceExhausted)
-	await(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
+	wait.Until(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
 	if got := r.server.Audit()[0]; got.Reason != bootstrap.ReasonTooLarge || got.Addr == "" {
 		t.Errorf("audit: %+v", got)
 	}
@@ -330,7 +331,7 @@ func TestMalformedMessageIsRejectedAndAudited(t *testing.T) {
 	msg := bytes.Repeat([]byte{0xff}, 100)
 	err := conn.Invoke(callContext(t), discoveryv1.Discovery_Bootstrap_FullMethodName, &msg, &msg, grpc.ForceCodec(raw{}))
 	wantCode(t, err, codes.Internal)
-	await(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
+	wait.Until(t, "the rejection's audit entry", func() bool { return len(r.server.Audit()) == 1 })
 	if got := r.server.Audit()[0]; got.Reason != bootstrap.ReasonMalformed {
 		t.Errorf("audit: %+v", got)
 	}
@@ -498,7 +499,7 @@ func TestNoSecretReachesLogAuditOrEvents(t *testing.T) {
 	call(denied.Token, nil, codes.PermissionDenied)
 	call(unknown, nil, codes.Unauthenticated)
 	call(good.Token, func(r *discoveryv1.BootstrapRequest) { r.CsrDer = append(r.CsrDer, make([]byte, 64<<10)...) }, codes.ResourceExhausted)
-	await(t, "all audit entries", func() bool { return len(r.server.Audit()) == 6 })
+	wait.Until(t, "all audit entries", func() bool { return len(r.server.Audit()) == 6 })
 	r.stop()
 
 	audit, err := json.Marshal(r.server.Audit())

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // Indexes of the fields of a TBSCertificate.
@@ -65,7 +67,7 @@ func text(tag int, s string) []byte { return der(asn1.ClassUniversal, tag, false
 
 // name encodes a distinguished name with one common name.
 func name(tag int, s string) []byte {
-	cn := must(asn1.Marshal(asn1.ObjectIdentifier{2, 5, 4, 3}))
+	cn := must.OrPanic(asn1.Marshal(asn1.ObjectIdentifier{2, 5, 4, 3}))
 	return sequence(der(asn1.ClassUniversal, asn1.TagSet, true, sequence(cn, text(tag, s))))
 }
 
@@ -112,7 +114,7 @@ func (o certCase) pair() (cert, key []byte) {
 	if o.extra == nil {
 		template.DNSNames = []string{"odd.example"}
 	}
-	whole := parts(must(x509.CreateCertificate(rand.Reader, template, template, o.key.Public(), o.key)))
+	whole := parts(must.OrPanic(x509.CreateCertificate(rand.Reader, template, template, o.key.Public(), o.key)))
 	if o.change != nil {
 		signed := parts(whole[0])
 		o.change(signed)
@@ -121,18 +123,18 @@ func (o certCase) pair() (cert, key []byte) {
 	if o.outer != nil {
 		o.outer(whole)
 	}
-	pkcs8 := must(x509.MarshalPKCS8PrivateKey(o.key))
+	pkcs8 := must.OrPanic(x509.MarshalPKCS8PrivateKey(o.key))
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: sequence(whole...)}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8})
 }
 
 // certCases returns certificates on which X.509 parsers may disagree.
 func certCases() []certCase {
-	p256 := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	rsa2048 := must(rsa.GenerateKey(rand.Reader, 2048))
+	p256 := must.OrPanic(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	rsa2048 := must.OrPanic(rsa.GenerateKey(rand.Reader, 2048))
 	_, ed, _ := ed25519.GenerateKey(rand.Reader)
-	usage := pkix.Extension{Id: oidKeyUsage, Critical: true, Value: must(asn1.Marshal(asn1.BitString{}))}
+	usage := pkix.Extension{Id: oidKeyUsage, Critical: true, Value: must.OrPanic(asn1.Marshal(asn1.BitString{}))}
 	unknown := asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 99999, 1}
-	withNull := sequence(must(asn1.Marshal(asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, 2})), []byte{asn1.TagNull, 0})
+	withNull := sequence(must.OrPanic(asn1.Marshal(asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, 2})), []byte{asn1.TagNull, 0})
 	null := func(at int) func([][]byte) { return func(parts [][]byte) { parts[at] = withNull } }
 	list := []certCase{
 		{name: "an ordinary certificate"},
@@ -210,8 +212,8 @@ func certCases() []certCase {
 		{name: "a URI", extra: san(generalName(6, false, []byte("spiffe://a/b")))},
 		{name: "an invalid URI", extra: san(generalName(6, false, []byte(":::")))},
 		{name: "a mail address", extra: san(generalName(1, false, []byte("a@b")))},
-		{name: "an otherName", extra: san(generalName(0, true, must(asn1.Marshal(unknown)), der(asn1.ClassContextSpecific, 0, true, text(asn1.TagUTF8String, "x"))))},
-		{name: "an otherName without a value", extra: san(generalName(0, true, must(asn1.Marshal(unknown))))},
+		{name: "an otherName", extra: san(generalName(0, true, must.OrPanic(asn1.Marshal(unknown)), der(asn1.ClassContextSpecific, 0, true, text(asn1.TagUTF8String, "x"))))},
+		{name: "an otherName without a value", extra: san(generalName(0, true, must.OrPanic(asn1.Marshal(unknown))))},
 		{name: "a directory name", extra: san(generalName(4, true, name(asn1.TagUTF8String, "x")))},
 		{name: "a registeredID", extra: san(generalName(8, false, []byte{42, 3}))},
 		{name: "an X.400 address", extra: san(generalName(3, true))},
@@ -231,8 +233,8 @@ func certCases() []certCase {
 		{name: "no signature", outer: func(p [][]byte) { p[2] = der(asn1.ClassUniversal, asn1.TagBitString, false, []byte{0}) }},
 		{name: "unexpected algorithm parameters", change: null(partAlgorithm), outer: null(1)},
 		{
-			name: "an unknown algorithm", change: func(p [][]byte) { p[partAlgorithm] = sequence(must(asn1.Marshal(unknown))) },
-			outer: func(p [][]byte) { p[1] = sequence(must(asn1.Marshal(unknown))) },
+			name: "an unknown algorithm", change: func(p [][]byte) { p[partAlgorithm] = sequence(must.OrPanic(asn1.Marshal(unknown))) },
+			outer: func(p [][]byte) { p[1] = sequence(must.OrPanic(asn1.Marshal(unknown))) },
 		},
 	}
 	for i := range list {

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/must"
 )
 
 func TestHostsAreLowerCaseNamesOrWildcards(t *testing.T) {
@@ -66,20 +68,13 @@ func pkcs8(t testing.TB, key crypto.Signer) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
 }
 
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 func TestKeyPair(t *testing.T) {
 	t.Setenv("GODEBUG", "rsa1024min=0") // allow generating the weak keys that must be rejected
-	p256 := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	other := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	rsa2048 := must(rsa.GenerateKey(rand.Reader, 2048))
-	rsa1024 := must(rsa.GenerateKey(rand.Reader, 1024))
-	p224 := must(ecdsa.GenerateKey(elliptic.P224(), rand.Reader))
+	p256 := must.OrPanic(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	other := must.OrPanic(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	rsa2048 := must.OrPanic(rsa.GenerateKey(rand.Reader, 2048))
+	rsa1024 := must.OrPanic(rsa.GenerateKey(rand.Reader, 1024))
+	p224 := must.OrPanic(ecdsa.GenerateKey(elliptic.P224(), rand.Reader))
 	ed := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	garbage := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: []byte("garbage")})
 	tests := map[string]struct {
@@ -89,7 +84,7 @@ func TestKeyPair(t *testing.T) {
 		"ECDSA P-256":                    {certificate(t, p256), pkcs8(t, p256), ""},
 		"RSA 2048":                       {certificate(t, rsa2048), pkcs8(t, rsa2048), ""},
 		"RSA 2048 in PKCS 1":             {certificate(t, rsa2048), pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(rsa2048)}), ""},
-		"ECDSA in SEC 1":                 {certificate(t, p256), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: must(x509.MarshalECPrivateKey(p256))}), ""},
+		"ECDSA in SEC 1":                 {certificate(t, p256), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: must.OrPanic(x509.MarshalECPrivateKey(p256))}), ""},
 		"Ed25519":                        {certificate(t, ed), pkcs8(t, ed), ""},
 		"a chain of two":                 {append(certificate(t, p256), certificate(t, other)...), pkcs8(t, p256), ""},
 		"RSA 1024":                       {certificate(t, rsa1024), pkcs8(t, rsa1024), "1024 bits"},

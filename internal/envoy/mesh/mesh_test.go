@@ -18,16 +18,10 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/mesh"
+	"aether.io/aether/test/framework/must"
 )
 
 const identity = "spiffe://example.org/ns/shop/sa/cart"
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // build returns the HTTP cluster of a Service port and its endpoints, as the node "here" sees them.
 func build(t *testing.T, local bool, endpoints ...*meshv1.Endpoint) (*clusterv3.Cluster, *endpointv3.ClusterLoadAssignment) {
@@ -35,10 +29,10 @@ func build(t *testing.T, local bool, endpoints ...*meshv1.Endpoint) (*clusterv3.
 	list, err := mesh.ServicePort{
 		Service: &meshv1.Service{Namespace: "shop", Name: "cart", NodeLocal: local}, Port: &meshv1.Port{Port: 80, Endpoints: endpoints}, Node: "here", Zone: "east",
 	}.HTTPCluster()
-	must(t, err)
+	must.NoError(t, err)
 	cluster, assignment := &clusterv3.Cluster{}, &endpointv3.ClusterLoadAssignment{}
-	must(t, proto.Unmarshal(list[0].Payload, assignment))
-	must(t, proto.Unmarshal(list[1].Payload, cluster))
+	must.NoError(t, proto.Unmarshal(list[0].Payload, assignment))
+	must.NoError(t, proto.Unmarshal(list[1].Payload, cluster))
 	return cluster, assignment
 }
 
@@ -105,7 +99,7 @@ func TestAClusterAcceptsExactlyItsEndpointsIdentities(t *testing.T) {
 		}
 		cluster, _ := build(t, false, endpoints...)
 		var context tlsv3.UpstreamTlsContext
-		must(t, cluster.GetTransportSocket().GetTypedConfig().UnmarshalTo(&context))
+		must.NoError(t, cluster.GetTransportSocket().GetTypedConfig().UnmarshalTo(&context))
 		for _, m := range context.GetCommonTlsContext().GetCombinedValidationContext().GetDefaultValidationContext().GetMatchTypedSubjectAltNames() {
 			names = append(names, m.GetMatcher().GetExact())
 		}
@@ -125,17 +119,17 @@ func TestListenersHaveNoIdleTimeouts(t *testing.T) {
 	list, err := mesh.Pod{
 		Sandbox: "s", Netns: "/run/netns/a", Namespace: "shop", Name: "cart", Identity: identity, IP: netip.MustParseAddr("10.0.0.1"),
 	}.Resources()
-	must(t, err)
+	must.NoError(t, err)
 	var timeouts []*durationpb.Duration
 	for _, r := range list {
 		if r.TypeURL != envoy.ListenerType {
 			continue
 		}
 		var l listenerv3.Listener
-		must(t, proto.Unmarshal(r.Payload, &l))
+		must.NoError(t, proto.Unmarshal(r.Payload, &l))
 		for _, chain := range l.GetFilterChains() {
 			proxy, err := chain.GetFilters()[len(chain.GetFilters())-1].GetTypedConfig().UnmarshalNew()
-			must(t, err)
+			must.NoError(t, err)
 			switch m := proxy.(type) {
 			case *tcpv3.TcpProxy:
 				timeouts = append(timeouts, m.GetIdleTimeout())
@@ -164,9 +158,9 @@ func TestOnlyHTTPClustersLimitUnacknowledgedData(t *testing.T) {
 	list, err := mesh.ServicePort{
 		Service: &meshv1.Service{Namespace: "shop", Name: "db"}, Port: &meshv1.Port{Port: 80},
 	}.TCPCluster(netip.MustParseAddrPort("10.96.0.1:80"))
-	must(t, err)
+	must.NoError(t, err)
 	tcp := &clusterv3.Cluster{}
-	must(t, proto.Unmarshal(list[1].Payload, tcp))
+	must.NoError(t, proto.Unmarshal(list[1].Payload, tcp))
 	if got := userTimeout(tcp); got != 0 {
 		t.Errorf("the TCP cluster's user timeout is %d ms, want none", got)
 	}

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 	testnet "aether.io/aether/test/framework/netns"
 )
 
@@ -30,13 +31,6 @@ const (
 	deadline = 20 * time.Second
 	refused  = "refused"
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // pod runs servers that send their name and then echo: "app" on ports 80, 81 and 5432, and stand-ins
 // for Envoy's listeners.
@@ -61,7 +55,7 @@ func newPod(t testing.TB) pod {
 // restart returns the table as a new agent sees it.
 func (p pod) restart(t testing.TB) *Table {
 	table := New(p.Namespace)
-	t.Cleanup(func() { must(t, table.Close()) })
+	t.Cleanup(func() { must.NoError(t, table.Close()) })
 	return table
 }
 
@@ -173,7 +167,7 @@ func (c client) during(t *testing.T, to netip.AddrPort, allowed map[string]bool,
 func expectAlive(t *testing.T, conns ...net.Conn) {
 	t.Helper()
 	for _, conn := range conns {
-		must(t, conn.SetDeadline(time.Now().Add(deadline)))
+		must.NoError(t, conn.SetDeadline(time.Now().Add(deadline)))
 		_, err := io.WriteString(conn, "ping\n")
 		if err == nil {
 			_, err = io.ReadFull(conn, make([]byte, len("ping\n")))
@@ -189,7 +183,7 @@ func expectAlive(t *testing.T, conns ...net.Conn) {
 func (p pod) addIPv6(t *testing.T, address string) netip.Addr {
 	t.Helper()
 	ip := netip.MustParseAddr(address)
-	must(t, p.Do(func() error {
+	must.NoError(t, p.Do(func() error {
 		link, err := net.InterfaceByName("eth0")
 		if err != nil {
 			return err
@@ -213,7 +207,7 @@ func (p pod) addIPv6(t *testing.T, address string) netip.Addr {
 // edit changes the pod's nftables as another program would.
 func (p pod) edit(t *testing.T, change func(*nftables.Conn)) {
 	t.Helper()
-	must(t, p.Do(func() error {
+	must.NoError(t, p.Do(func() error {
 		c := &nftables.Conn{}
 		change(c)
 		return c.Flush()

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestTheSlotSelectsTheEnvoyForNewConnections(t *testing.T) {
@@ -13,13 +14,13 @@ func TestTheSlotSelectsTheEnvoyForNewConnections(t *testing.T) {
 	go serve(p.Listen(t, loopback(next.Port(mesh.HTTPPort)).String()), "next-http")
 	go serve(p.Listen(t, fmt.Sprint(":", next.Port(mesh.InboundPort))), "next-inbound")
 	rules := Rules{Destinations: NewDestinations(service, nil, nil), Strict: true}
-	must(t, p.table.Apply(rules))
+	must.NoError(t, p.table.Apply(rules))
 	outbound, inbound := p.client().expect(t, service[0], "http"), peer.client().expect(t, p.port(mesh.InboundPort), "inbound")
 
 	rules.Slot = next
 	successor := p.restart(t)
-	must(t, successor.Apply(rules))
-	must(t, successor.Verify(rules))
+	must.NoError(t, successor.Apply(rules))
+	must.NoError(t, successor.Verify(rules))
 	nextOutbound := p.client().expect(t, service[0], "next-http")
 	nextInbound := peer.client().expect(t, p.port(mesh.InboundPort), "next-inbound")
 	p.client().expect(t, p.port(mesh.InboundPort), "next-inbound")
@@ -28,7 +29,7 @@ func TestTheSlotSelectsTheEnvoyForNewConnections(t *testing.T) {
 	expectAlive(t, outbound, inbound)
 
 	rules.Slot = 0
-	must(t, p.restart(t).Apply(rules))
+	must.NoError(t, p.restart(t).Apply(rules))
 	p.client().expect(t, service[0], "http")
 	peer.client().expect(t, p.port(mesh.InboundPort), "inbound")
 	expectAlive(t, outbound, inbound, nextOutbound, nextInbound)

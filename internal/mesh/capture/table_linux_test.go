@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -16,7 +15,9 @@ import (
 
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 	testnet "aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 func ports(all ...netip.AddrPort) []netip.AddrPort { return all }
@@ -31,7 +32,7 @@ func services(n int, port uint16) (all []netip.AddrPort) {
 
 func TestSetsChooseTheListener(t *testing.T) {
 	p, peer, outside := newPod(t), newPod(t), newPod(t)
-	must(t, p.table.Apply(Rules{Destinations: NewDestinations(
+	must.NoError(t, p.table.Apply(Rules{Destinations: NewDestinations(
 		ports(peer.port(80)), ports(peer.port(80), peer.port(5432)), []netip.Addr{peer.IP, p.IP})}))
 
 	c := p.client()
@@ -60,7 +61,7 @@ func TestIPv6SetsChooseTheListener(t *testing.T) {
 	}
 	http, tcp, pods := ports(peer.port(5432), at(other, 80)), ports(at(other, 5432)), []netip.Addr{own, other}
 	rules := Rules{Destinations: NewDestinations(http, tcp, pods), Strict: true, IPv6: true}
-	must(t, p.table.Apply(rules))
+	must.NoError(t, p.table.Apply(rules))
 
 	c := p.client()
 	c.expect(t, at(other, 80), "http6")
@@ -76,7 +77,7 @@ func TestIPv6SetsChooseTheListener(t *testing.T) {
 	outside.client().expect(t, at(own, 80), refused)
 
 	got, err := p.restart(t).Read()
-	must(t, err)
+	must.NoError(t, err)
 	if d := got.Destinations; !got.IPv6 || !slices.Equal(d.HTTP(), http) || !slices.Equal(d.TCP(), tcp) || !slices.Equal(d.Pods(), pods) {
 		t.Errorf("read back IPv6=%t, %v, %v and %v", got.IPv6, d.HTTP(), d.TCP(), d.Pods())
 	}
@@ -85,7 +86,7 @@ func TestIPv6SetsChooseTheListener(t *testing.T) {
 // Both connections have the same addresses after the redirect, unless the kernel changes a source port.
 func TestOneSourcePortReachesTwoServices(t *testing.T) {
 	p, all := newPod(t), services(2, 80)
-	must(t, p.table.Apply(Rules{Destinations: NewDestinations(all, nil, nil)}))
+	must.NoError(t, p.table.Apply(Rules{Destinations: NewDestinations(all, nil, nil)}))
 	c := p.client().withOption(unix.SO_REUSEADDR, 1)
 	c.dialer.LocalAddr = net.TCPAddrFromAddrPort(p.port(40000))
 	expectAlive(t, c.expect(t, all[0], "http"), c.expect(t, all[1], "http"))
@@ -100,7 +101,7 @@ func TestStrictRefusesPlaintext(t *testing.T) {
 		Destinations: NewDestinations(ports(peer.port(80)), nil, nil),
 		Strict:       true, ProbeSources: []netip.Addr{testnet.NodeIP(), prober6}, ProbePorts: []uint16{81},
 	}
-	must(t, p.table.Apply(rules))
+	must.NoError(t, p.table.Apply(rules))
 
 	for _, to := range ports(p.port(80), p.port(81), port6(80), port6(81), port6(mesh.InboundPort)) {
 		peer.client().expect(t, to, refused)
@@ -119,12 +120,12 @@ func TestStrictRefusesPlaintext(t *testing.T) {
 	p.client().expect(t, loopback(mesh.HTTPPort), refused)
 
 	rules.ProbePorts = []uint16{80}
-	must(t, p.table.Apply(rules))
+	must.NoError(t, p.table.Apply(rules))
 	node.expect(t, p.port(80), "app")
 	node.expect(t, p.port(81), refused)
 
 	rules.Strict = false
-	must(t, p.table.Apply(rules))
+	must.NoError(t, p.table.Apply(rules))
 	peer.client().expect(t, p.port(81), "app")
 }
 
@@ -132,16 +133,16 @@ func TestOpenConnectionsSurviveJoiningAndLeaving(t *testing.T) {
 	p, peer := newPod(t), newPod(t)
 	outbound, inbound := p.client().expect(t, peer.port(80), "app"), peer.client().expect(t, p.port(80), "app")
 
-	must(t, p.table.Apply(Rules{Strict: true, Destinations: NewDestinations(ports(peer.port(80)), nil, []netip.Addr{peer.IP})}))
+	must.NoError(t, p.table.Apply(Rules{Strict: true, Destinations: NewDestinations(ports(peer.port(80)), nil, []netip.Addr{peer.IP})}))
 	redirected := p.client().expect(t, peer.port(80), "http")
 	expectAlive(t, outbound, inbound, redirected)
 
-	must(t, p.restart(t).Apply(Rules{}))
+	must.NoError(t, p.restart(t).Apply(Rules{}))
 	direct := p.client().expect(t, peer.port(80), "app")
 	expectAlive(t, outbound, inbound, redirected, direct)
 
 	for range 2 {
-		must(t, p.table.Delete())
+		must.NoError(t, p.table.Delete())
 	}
 	expectAlive(t, outbound, inbound, direct)
 	p.client().expect(t, loopback(mesh.HTTPPort), "http")
@@ -158,13 +159,13 @@ func TestAdoptionAndLargeChangesLeaveNoGap(t *testing.T) {
 		{Strict: true, Destinations: NewDestinations(append(services(2500, 1000), peer.port(80)), nil, nil)},
 		{Strict: true, Destinations: NewDestinations(nil, append(services(2500, 2000), peer.port(80)), nil)},
 	}
-	must(t, p.table.Apply(states[0]))
+	must.NoError(t, p.table.Apply(states[0]))
 	p.client().during(t, peer.port(80), map[string]bool{"http": true, "tcp": true}, func() {
 		peer.client().during(t, p.port(80), map[string]bool{refused: true}, func() {
 			for round := range 8 {
 				table, want := p.restart(t), states[round/2%2]
-				must(t, table.Apply(want))
-				must(t, table.Verify(want))
+				must.NoError(t, table.Apply(want))
+				must.NoError(t, table.Verify(want))
 			}
 		})
 	})
@@ -178,9 +179,9 @@ func TestReadReturnsTheAppliedRules(t *testing.T) {
 			Destinations: NewDestinations(http, many[:3], []netip.Addr{p.IP}),
 			Strict:       len(http) > 1, ProbeSources: []netip.Addr{testnet.NodeIP(), netip.MustParseAddr("fe80::1")}, ProbePorts: []uint16{80, 8080},
 		}
-		must(t, p.table.Apply(want))
+		must.NoError(t, p.table.Apply(want))
 		got, err := p.restart(t).Read()
-		must(t, err)
+		must.NoError(t, err)
 		d := got.Destinations
 		if !slices.Equal(d.HTTP(), slices.SortedFunc(slices.Values(http), netip.AddrPort.Compare)) ||
 			!slices.Equal(d.TCP(), many[:3]) || !slices.Equal(d.Pods(), []netip.Addr{p.IP}) {
@@ -234,9 +235,9 @@ func TestRepairUndoesForeignChanges(t *testing.T) {
 // Otherwise every periodic Repair in a changing mesh would read all sets.
 func TestOwnChangesAreNotMistakenForForeignOnes(t *testing.T) {
 	p, all := newPod(t), services(3000, 1000)
-	must(t, p.table.Apply(Rules{}))
+	must.NoError(t, p.table.Apply(Rules{}))
 	for i, http := range [][]netip.AddrPort{all[:1], all[1:2], all, all, nil} {
-		must(t, p.table.Apply(Rules{Strict: i%2 == 0, Destinations: NewDestinations(http, nil, nil)}))
+		must.NoError(t, p.table.Apply(Rules{Strict: i%2 == 0, Destinations: NewDestinations(http, nil, nil)}))
 		if !p.table.undisturbed() {
 			t.Fatalf("change %d counts as foreign", i)
 		}
@@ -246,19 +247,19 @@ func TestOwnChangesAreNotMistakenForForeignOnes(t *testing.T) {
 func TestRedirectedConnectionSurvivesARecreatedTable(t *testing.T) {
 	p, service := newPod(t), services(1, 80)
 	rules := Rules{Destinations: NewDestinations(service, nil, nil)}
-	must(t, p.table.Apply(rules))
+	must.NoError(t, p.table.Apply(rules))
 	conn := p.client().expect(t, service[0], "http")
 	p.edit(t, func(c *nftables.Conn) { c.AddChain(&nftables.Chain{Table: table(), Name: "unknown"}) })
-	must(t, p.restart(t).Apply(rules))
-	must(t, p.table.Verify(rules))
+	must.NoError(t, p.restart(t).Apply(rules))
+	must.NoError(t, p.table.Verify(rules))
 	expectAlive(t, conn)
 }
 
 func TestApplyRecoversFromAForeignChange(t *testing.T) {
 	p, all := newPod(t), services(2, 80)
-	must(t, p.table.Apply(Rules{Destinations: NewDestinations(all[:1], nil, nil)}))
+	must.NoError(t, p.table.Apply(Rules{Destinations: NewDestinations(all[:1], nil, nil)}))
 	p.edit(t, (*nftables.Conn).FlushRuleset)
-	must(t, p.table.Apply(Rules{Strict: true, Destinations: NewDestinations(all, nil, nil)}))
+	must.NoError(t, p.table.Apply(Rules{Strict: true, Destinations: NewDestinations(all, nil, nil)}))
 	p.client().expect(t, all[0], "http")
 }
 
@@ -270,27 +271,21 @@ func TestOtherTablesAreUntouched(t *testing.T) {
 		ch.Table = c.AddTable(other)
 		c.AddRule(&nftables.Rule{Table: other, Chain: c.AddChain(&ch), Exprs: slices.Concat(syn(), reset())})
 	})
-	must(t, errors.Join(p.table.Apply(Rules{Strict: true}), p.table.Apply(Rules{}), p.table.Verify(Rules{}), p.table.Delete()))
+	must.NoError(t, errors.Join(p.table.Apply(Rules{Strict: true}), p.table.Apply(Rules{}), p.table.Verify(Rules{}), p.table.Delete()))
 	client{}.expect(t, p.port(80), refused)
 }
 
 func TestCloseReleasesTheNamespace(t *testing.T) {
 	p := testnet.New(t, t.TempDir())
 	table := New(p.Namespace)
-	must(t, table.Apply(Rules{}))
+	must.NoError(t, table.Apply(Rules{}))
 	veth := filepath.Base(p.Path) // the kernel deletes it with the namespace
 	_, err := net.InterfaceByName(veth)
-	must(t, err)
+	must.NoError(t, err)
 	p.Delete()
-	must(t, table.Close())
+	must.NoError(t, table.Close())
 
-	for late := time.After(deadline); err == nil; _, err = net.InterfaceByName(veth) {
-		select {
-		case <-time.After(10 * time.Millisecond):
-		case <-late:
-			t.Fatalf("link %s still exists", veth)
-		}
-	}
+	wait.Until(t, "link "+veth+" is deleted", func() bool { _, err := net.InterfaceByName(veth); return err != nil })
 	if err := table.Apply(Rules{}); !errors.Is(err, netns.ErrGone) {
 		t.Errorf("Apply returns %v, want ErrGone", err)
 	}
@@ -299,8 +294,8 @@ func TestCloseReleasesTheNamespace(t *testing.T) {
 func BenchmarkOneChangeAmong10000(b *testing.B) {
 	p, all := newPod(b), services(10001, 1000)
 	states := []Rules{{Destinations: NewDestinations(all, nil, nil)}, {Destinations: NewDestinations(all[1:], nil, nil)}}
-	must(b, p.table.Apply(states[1]))
+	must.NoError(b, p.table.Apply(states[1]))
 	for i := 0; b.Loop(); i++ {
-		must(b, p.table.Apply(states[i%2]))
+		must.NoError(b, p.table.Apply(states[i%2]))
 	}
 }

@@ -17,19 +17,13 @@ import (
 	"aether.io/aether/internal/mesh/cleanup"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/process/filelock"
+	"aether.io/aether/test/framework/must"
 	testnet "aether.io/aether/test/framework/netns"
 )
 
 func TestMain(m *testing.M) {
 	testnet.Main()
 	m.Run()
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 const (
@@ -57,19 +51,19 @@ func newNode(t *testing.T) node {
 	for i := range 3 {
 		n.pods = append(n.pods, testnet.New(t, n.NetNSDir))
 		if table := capture.New(n.pods[i].Namespace); i < 2 {
-			must(t, errors.Join(table.Apply(capture.Rules{Strict: true}), table.Close()))
+			must.NoError(t, errors.Join(table.Apply(capture.Rules{Strict: true}), table.Close()))
 		}
 	}
 	store := sandbox.Store{Dir: n.RegistryDir}
-	must(t, store.SetManaged([]string{"shop"}))
-	must(t, store.Put(sandbox.Sandbox{ID: "a", NetNS: n.pods[0].Namespace, Pod: sandbox.Pod{Namespace: "shop", Name: "a", UID: "a"}, Phase: sandbox.Enrolled}))
+	must.NoError(t, store.SetManaged([]string{"shop"}))
+	must.NoError(t, store.Put(sandbox.Sandbox{ID: "a", NetNS: n.pods[0].Namespace, Pod: sandbox.Pod{Namespace: "shop", Name: "a", UID: "a"}, Phase: sandbox.Enrolled}))
 	return n
 }
 
 func (n node) write(t *testing.T, name, content string) {
 	t.Helper()
 	path := filepath.Join(n.root, name)
-	must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o600)))
+	must.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o600)))
 }
 
 // expect checks the number of tables, the network configuration, and the files besides the primary CNI's.
@@ -79,14 +73,14 @@ func (n node) expect(t *testing.T, tables int, conflist string, files ...string)
 	for _, p := range n.pods {
 		table := capture.New(p.Namespace)
 		if _, err := table.Read(); !errors.Is(err, capture.ErrNoTable) {
-			must(t, err)
+			must.NoError(t, err)
 			got++
 		}
-		must(t, table.Close())
+		must.NoError(t, table.Close())
 	}
 	text, err := os.ReadFile(n.ConfDir + "/pods.conflist")
 	var found []string
-	must(t, errors.Join(err, fs.WalkDir(os.DirFS(n.root), ".", func(path string, d fs.DirEntry, err error) error {
+	must.NoError(t, errors.Join(err, fs.WalkDir(os.DirFS(n.root), ".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && path != "bin/ptp" && path != "conf/pods.conflist" {
 			found = append(found, path)
 		}
@@ -103,7 +97,7 @@ func TestRunRemovesEverythingAndCanBeRepeated(t *testing.T) {
 	n := newNode(t)
 	n.expect(t, 2, chained, installed...)
 	for range 2 {
-		must(t, cleanup.Run(t.Context(), n.Config))
+		must.NoError(t, cleanup.Run(t.Context(), n.Config))
 		n.expect(t, 0, primary)
 	}
 }
@@ -119,7 +113,7 @@ func TestBinaryOutlivesTheEntry(t *testing.T) {
 		t.Fatalf("got %v, want a cancellation", err)
 	}
 	n.expect(t, 0, primary, "bin/aether-cni", "registry/sandboxes/a.json")
-	must(t, cleanup.Run(t.Context(), n.Config))
+	must.NoError(t, cleanup.Run(t.Context(), n.Config))
 	n.expect(t, 0, primary)
 }
 
@@ -128,9 +122,9 @@ func TestBinaryStaysForCRIO(t *testing.T) {
 	for name, files := range map[string][]string{uuid: {"bin/aether-cni"}, "cni-" + uuid: nil} {
 		n := newNode(t)
 		path := filepath.Join(n.NetNSDir, name)
-		must(t, errors.Join(os.WriteFile(path, nil, 0o600), unix.Mount(testnet.New(t, t.TempDir()).Path, path, "", unix.MS_BIND, "")))
+		must.NoError(t, errors.Join(os.WriteFile(path, nil, 0o600), unix.Mount(testnet.New(t, t.TempDir()).Path, path, "", unix.MS_BIND, "")))
 		t.Cleanup(func() { unix.Unmount(path, unix.MNT_DETACH) })
-		must(t, cleanup.Run(t.Context(), n.Config))
+		must.NoError(t, cleanup.Run(t.Context(), n.Config))
 		n.expect(t, 0, primary, files...)
 	}
 }
@@ -138,21 +132,21 @@ func TestBinaryStaysForCRIO(t *testing.T) {
 func TestBinaryStaysWhileAnotherPluginNamesIt(t *testing.T) {
 	n := newNode(t)
 	n.write(t, "conf/00-multus.conf", `{"name":"multus","type":"multus","delegates":[`+chained+`]}`)
-	must(t, cleanup.Run(t.Context(), n.Config))
+	must.NoError(t, cleanup.Run(t.Context(), n.Config))
 	n.expect(t, 0, primary, "bin/aether-cni", "conf/00-multus.conf")
 }
 
 func TestNodeOfAnotherReleaseIsUnchanged(t *testing.T) {
 	n := newNode(t)
 	n.Release = "other"
-	must(t, cleanup.Run(t.Context(), n.Config))
+	must.NoError(t, cleanup.Run(t.Context(), n.Config))
 	n.expect(t, 2, chained, installed...)
 }
 
 func TestRunningAgentPreventsCleanup(t *testing.T) {
 	n := newNode(t)
 	lock, err := os.Open(n.Socket + ".lock")
-	must(t, errors.Join(err, filelock.Try(lock)))
+	must.NoError(t, errors.Join(err, filelock.Try(lock)))
 	defer lock.Close()
 	if err := cleanup.Run(t.Context(), n.Config); err == nil || !strings.Contains(err.Error(), "aether-agent runs on this node") {
 		t.Errorf("got %v, want an error about the agent", err)

@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/test/framework/must"
 	testnet "aether.io/aether/test/framework/netns"
 )
 
@@ -70,13 +71,6 @@ func addPrimary(args *skel.CmdArgs) error {
 	}, conf.CNIVersion)
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func expectError(t *testing.T, err error, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
@@ -100,18 +94,18 @@ func newNode(t *testing.T, cniVersion string) *node {
 	t.Helper()
 	t.Setenv("GORACE", "atexit_sleep_ms=0") // the plugins would each wait a second before they exit
 	dir, err := os.MkdirTemp("", "cni")     //nolint:usetesting // t.TempDir can be too long for a socket
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	self, err := os.Executable()
-	must(t, errors.Join(err, os.Symlink(self, filepath.Join(dir, cni.Type)), os.Symlink(self, filepath.Join(dir, "primary"))))
+	must.NoError(t, errors.Join(err, os.Symlink(self, filepath.Join(dir, cni.Type)), os.Symlink(self, filepath.Join(dir, "primary"))))
 
 	n := &node{pod: testnet.New(t, t.TempDir()), store: sandbox.Store{Dir: filepath.Join(dir, "registry")}, socket: filepath.Join(dir, "cni.sock")}
 	n.CNIConfig = libcni.NewCNIConfigWithCacheDir([]string{dir}, dir, &invoke.DefaultExec{RawExec: &invoke.RawExec{Stderr: t.Output()}})
 	entry, err := json.Marshal(cni.Entry{Type: cni.Type, Release: "r", Socket: n.socket, RegistryDir: n.store.Dir})
-	must(t, err)
+	must.NoError(t, err)
 	n.list, err = libcni.NetworkConfFromBytes(fmt.Appendf(nil,
 		`{"cniVersion":%q,"name":"pods","plugins":[{"type":"primary","address":"%s/16"},%s]}`, cniVersion, n.pod.IP, entry))
-	must(t, errors.Join(err, n.store.SetManaged([]string{"shop"})))
+	must.NoError(t, errors.Join(err, n.store.SetManaged([]string{"shop"})))
 	n.call = &libcni.RuntimeConf{ContainerID: "abc", NetNS: n.pod.Path, IfName: "eth0", Args: [][2]string{
 		{"K8S_POD_NAMESPACE", "shop"}, {"K8S_POD_NAME", "api"}, {"K8S_POD_UID", "u1"}, {"IgnoreUnknown", "1"},
 	}}
@@ -173,7 +167,7 @@ func (n *node) startAgent(t *testing.T, reply func(context.Context) error) *agen
 	t.Helper()
 	a := &agent{reply: reply}
 	server, err := cni.NewServer(cni.ServerConfig{Handler: a, Socket: n.socket, NetNSDir: filepath.Dir(n.pod.Path)})
-	must(t, err)
+	must.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- server.Run(ctx) }()
@@ -184,7 +178,7 @@ func (n *node) startAgent(t *testing.T, reply func(context.Context) error) *agen
 	}
 	a.stop = sync.OnceFunc(func() {
 		cancel()
-		must(t, <-done)
+		must.NoError(t, <-done)
 	})
 	t.Cleanup(a.stop)
 	return a
@@ -194,7 +188,7 @@ func (n *node) startAgent(t *testing.T, reply func(context.Context) error) *agen
 func (n *node) listenSilently(t *testing.T) net.Listener {
 	t.Helper()
 	l, err := net.Listen("unix", n.socket)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
 	return l
 }
@@ -205,9 +199,9 @@ func TestAddEnrollsThePodInEveryVersion(t *testing.T) {
 			n := newNode(t, v)
 			a := n.startAgent(t, nil)
 			_, err := n.ValidateNetworkList(t.Context(), n.list)
-			must(t, err)
+			must.NoError(t, err)
 			got, err := n.AddNetworkList(t.Context(), n.list, n.call)
-			must(t, errors.Join(err, n.store.Put(n.sandbox()), n.DelNetworkList(t.Context(), n.list, n.call)))
+			must.NoError(t, errors.Join(err, n.store.Put(n.sandbox()), n.DelNetworkList(t.Context(), n.list, n.call)))
 			a.expect(t, "ADD abc", "DEL abc")
 			if diff := cmp.Diff(n.sandbox(), a.added, cmpopts.EquateComparable(netip.Addr{})); diff != "" {
 				t.Errorf("sandbox (-want +got):\n%s", diff)
@@ -215,7 +209,7 @@ func TestAddEnrollsThePodInEveryVersion(t *testing.T) {
 
 			n.list.Plugins = n.list.Plugins[:1]
 			want, err := n.AddNetworkList(t.Context(), n.list, n.call)
-			must(t, err)
+			must.NoError(t, err)
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("the plugin changed the result (-want +got):\n%s", diff)
 			}
@@ -234,9 +228,9 @@ func TestUnmanagedNamespacesNeedNoAgent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, "1.1.0")
-			must(t, change(n))
+			must.NoError(t, change(n))
 			lifecycle := func() {
-				must(t, errors.Join(n.GetStatusNetworkList(t.Context(), n.list), n.add(t.Context()), n.CheckNetworkList(t.Context(), n.list, n.call),
+				must.NoError(t, errors.Join(n.GetStatusNetworkList(t.Context(), n.list), n.add(t.Context()), n.CheckNetworkList(t.Context(), n.list, n.call),
 					n.DelNetworkList(t.Context(), n.list, n.call), n.GCNetworkList(t.Context(), n.list, nil)))
 			}
 			lifecycle()
@@ -281,8 +275,8 @@ func (n *node) addWhileAgentCrashes(t *testing.T) <-chan error {
 	result := make(chan error, 1)
 	go func() { result <- n.add(t.Context()) }()
 	conn, err := l.Accept()
-	must(t, err)
-	must(t, errors.Join(l.Close(), conn.Close()))
+	must.NoError(t, err)
+	must.NoError(t, errors.Join(l.Close(), conn.Close()))
 	return result
 }
 
@@ -293,15 +287,15 @@ func TestAddWaitsForTheAgent(t *testing.T) {
 	replies <- errors.New("not yet")
 	replies <- nil
 	a := n.startAgent(t, func(context.Context) error { return <-replies })
-	must(t, <-result)
+	must.NoError(t, <-result)
 	a.expect(t, "ADD abc", "ADD abc")
 }
 
 func TestWaitingPodStartsWhenItsNamespaceLeaves(t *testing.T) {
 	n := newNode(t, "1.0.0")
 	result := n.addWhileAgentCrashes(t)
-	must(t, n.store.SetManaged(nil))
-	must(t, <-result)
+	must.NoError(t, n.store.SetManaged(nil))
+	must.NoError(t, <-result)
 }
 
 func TestHandlerIsCanceledWhenThePluginIsKilled(t *testing.T) {
@@ -331,9 +325,9 @@ func TestDeleteNeverFails(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, "1.0.0")
-			must(t, n.store.Put(n.sandbox()))
+			must.NoError(t, n.store.Put(n.sandbox()))
 			prepare(t, n)
-			must(t, n.DelNetworkList(t.Context(), n.list, n.call))
+			must.NoError(t, n.DelNetworkList(t.Context(), n.list, n.call))
 		})
 	}
 }
@@ -343,17 +337,17 @@ func TestDeleteFindsADiscoveredSandbox(t *testing.T) {
 	a := n.startAgent(t, nil)
 	s := n.sandbox()
 	s.ID = sandbox.DiscoveredID(n.pod.Path)
-	must(t, errors.Join(n.store.Put(s), n.store.SetManaged(nil), n.DelNetworkList(t.Context(), n.list, n.call)))
+	must.NoError(t, errors.Join(n.store.Put(s), n.store.SetManaged(nil), n.DelNetworkList(t.Context(), n.list, n.call)))
 	a.expect(t, "DEL "+s.ID)
 }
 
 func TestCheckFailsOnlyForAReportedFault(t *testing.T) {
 	n := newNode(t, "1.0.0")
-	must(t, n.store.Put(n.sandbox()))
+	must.NoError(t, n.store.Put(n.sandbox()))
 	check := func() error { return n.CheckNetworkList(t.Context(), n.list, n.call) }
-	must(t, check())
+	must.NoError(t, check())
 	a := n.startAgent(t, nil)
-	must(t, check())
+	must.NoError(t, check())
 	a.expect(t, "CHECK abc")
 	n.startAgent(t, func(context.Context) error { return errors.New("the rules are missing") })
 	expectError(t, check(), "shop/api", "the rules are missing")
@@ -366,9 +360,9 @@ func TestGCReleasesOnlyUnlistedSandboxesThatAreGone(t *testing.T) {
 	for id, namespace := range map[string]netns.Namespace{"listed": gone, "running": n.pod.Namespace, "stale": gone} {
 		s := n.sandbox()
 		s.ID, s.NetNS = id, namespace
-		must(t, n.store.Put(s))
+		must.NoError(t, n.store.Put(s))
 	}
-	must(t, n.GCNetworkList(t.Context(), n.list, &libcni.GCArgs{ValidAttachments: []types.GCAttachment{{ContainerID: "listed", IfName: "eth0"}}}))
+	must.NoError(t, n.GCNetworkList(t.Context(), n.list, &libcni.GCArgs{ValidAttachments: []types.GCAttachment{{ContainerID: "listed", IfName: "eth0"}}}))
 	a.expect(t, "DEL stale")
 }
 
@@ -376,7 +370,7 @@ func TestSocketIsPrivateAndExclusive(t *testing.T) {
 	n := newNode(t, "1.0.0")
 	a := n.startAgent(t, nil)
 	second, err := cni.NewServer(cni.ServerConfig{Handler: a, Socket: n.socket})
-	must(t, err)
+	must.NoError(t, err)
 	expectError(t, second.Run(t.Context()), "another aether-agent")
 	expectError(t, cni.RemoveSocket(n.socket), "another aether-agent")
 	if info, err := os.Stat(n.socket); err != nil || info.Mode() != os.ModeSocket|0o600 {
@@ -394,9 +388,9 @@ func TestServerRejectsInvalidRequests(t *testing.T) {
 		fmt.Sprintf(`{"command":"ADD","id":"a","netns":{"path":%q,"inode":1},"pod":{"namespace":"n","name":"n","uid":"u"}}`, n.pod.Path): "instead of 1",
 	} {
 		conn, err := net.Dial("unix", n.socket)
-		must(t, err)
+		must.NoError(t, err)
 		_, err = io.WriteString(conn, request)
-		must(t, err)
+		must.NoError(t, err)
 		if got, _ := io.ReadAll(conn); !strings.Contains(string(got), want) || !strings.Contains(string(got), `"permanent":true`) {
 			t.Errorf("%s: got %s, want a permanent error with %q", request, got, want)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/containernetworking/cni/libcni"
 
 	"aether.io/aether/internal/mesh/cni"
+	"aether.io/aether/test/framework/must"
 )
 
 // FuzzConflist checks edits against libcni, which the runtimes use to read the result.
@@ -40,12 +41,12 @@ func FuzzConflist(f *testing.F) {
 		}
 
 		edited, err := parseConflist(added)
-		must(t, err)
+		must.NoError(t, err)
 		if again, err := edited.with(entry); err != nil || !bytes.Equal(again, added) {
 			t.Fatalf("a second edit changed %s to %s, %v", added, again, err)
 		}
 		removed, err := edited.without()
-		must(t, err)
+		must.NoError(t, err)
 		if before == len(original.Plugins) && !bytes.Equal(removed.text, text) {
 			t.Fatalf("removal returned %s, want %s", removed.text, text)
 		}

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"aether.io/aether/internal/mesh/cni"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -38,30 +39,23 @@ const (
 
 var chainedList = strings.Replace(primaryList, "1.50}", "1.50},\n    "+entryText, 1)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 type files = map[string]string
 
 func write(t *testing.T, dir string, content files) {
 	t.Helper()
 	for name, text := range content {
-		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o640))
+		must.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o640))
 	}
 }
 
 func contentOf(t *testing.T, dir string) files {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
-	must(t, err)
+	must.NoError(t, err)
 	got := files{}
 	for _, e := range entries {
 		text, err := os.ReadFile(filepath.Join(dir, e.Name()))
-		must(t, err)
+		must.NoError(t, err)
 		got[e.Name()] = string(text)
 	}
 	return got
@@ -83,14 +77,14 @@ func newNode(t *testing.T, conf files) *Installer {
 	write(t, c.BinDir, files{"ptp": ""})
 	write(t, c.ConfDir, conf)
 	i, err := New(c)
-	must(t, err)
+	must.NoError(t, err)
 	return i
 }
 
 func TestEntryIsAddedToTheActiveListAndRemovedExactly(t *testing.T) {
 	original := files{"00-notes.txt": "", "10-pods.conflist": primaryList, "20-other.conflist": primaryList}
 	i := newNode(t, original)
-	must(t, i.sync())
+	must.NoError(t, i.sync())
 	want := maps.Clone(original)
 	want["10-pods.conflist"] = chainedList
 	expect(t, i.c.ConfDir, want)
@@ -98,9 +92,9 @@ func TestEntryIsAddedToTheActiveListAndRemovedExactly(t *testing.T) {
 	list := filepath.Join(i.c.ConfDir, "10-pods.conflist")
 	for path, mode := range map[string]os.FileMode{list: 0o640, filepath.Join(i.c.BinDir, cni.Type): 0o755} {
 		before, err := os.Stat(path)
-		must(t, err)
+		must.NoError(t, err)
 		restarted, err := New(i.c)
-		must(t, errors.Join(err, restarted.sync()))
+		must.NoError(t, errors.Join(err, restarted.sync()))
 		if after, err := os.Stat(path); err != nil || !os.SameFile(before, after) || after.Mode() != mode {
 			t.Errorf("%s is %v, %v after a restart, want the same file with mode %v", path, after, err, mode)
 		}
@@ -109,9 +103,9 @@ func TestEntryIsAddedToTheActiveListAndRemovedExactly(t *testing.T) {
 	// The entry is also removed from a file that is no longer the active one.
 	original["05-new.conflist"] = primaryList
 	write(t, i.c.ConfDir, files{"05-new.conflist": primaryList})
-	must(t, i.sync())
+	must.NoError(t, i.sync())
 	for range 2 {
-		must(t, errors.Join(RemoveEntries(i.c.ConfDir, entry.Release), RemoveBinary(i.c.BinDir)))
+		must.NoError(t, errors.Join(RemoveEntries(i.c.ConfDir, entry.Release), RemoveBinary(i.c.BinDir)))
 		expect(t, i.c.ConfDir, original)
 		expect(t, i.c.BinDir, files{"ptp": ""})
 	}
@@ -143,7 +137,7 @@ func TestRunRestoresThePlugin(t *testing.T) {
 		followed := strings.Replace(chainedList, entryText, entryText+`, {"type": "later"}`, 1)
 		after(files{name: followed}, "", files{name: followed})
 
-		must(t, RemoveBinary(i.c.BinDir))
+		must.NoError(t, RemoveBinary(i.c.BinDir))
 		write(t, i.c.BinDir, files{cni.Type: "old"})
 		after(nil, "", files{name: followed})
 		cancel()
@@ -160,11 +154,11 @@ func TestSingleConfigurationIsConvertedAndRestored(t *testing.T) {
 		i := newNode(t, original)
 		expectActive := func(version string) {
 			t.Helper()
-			must(t, errors.Join(i.sync(), i.sync()))
+			must.NoError(t, errors.Join(i.sync(), i.sync()))
 			paths, err := libcni.ConfFiles(i.c.ConfDir, []string{".conf", ".conflist", ".json"})
-			must(t, err)
+			must.NoError(t, err)
 			list, err := libcni.NetworkConfFromFile(paths[0])
-			must(t, err)
+			must.NoError(t, err)
 			if list.Name != "pods" || list.CNIVersion != version || len(list.Plugins) != 2 || list.Plugins[0].Network.Type != "ptp" ||
 				list.Plugins[1].Network.Type != cni.Type || !strings.Contains(string(list.Bytes), "18446744073709551615") {
 				t.Fatalf("the runtime would use %s: %s", paths[0], list.Bytes)
@@ -173,7 +167,7 @@ func TestSingleConfigurationIsConvertedAndRestored(t *testing.T) {
 		expectActive("0.3.1")
 		write(t, i.c.ConfDir, files{name: newer})
 		expectActive("0.4.0")
-		must(t, RemoveEntries(i.c.ConfDir, entry.Release))
+		must.NoError(t, RemoveEntries(i.c.ConfDir, entry.Release))
 		original[name] = newer
 		expect(t, i.c.ConfDir, original)
 
@@ -181,14 +175,14 @@ func TestSingleConfigurationIsConvertedAndRestored(t *testing.T) {
 		expectActive("0.4.0")
 		original[name] = primaryConf
 		write(t, i.c.ConfDir, original)
-		must(t, RemoveEntries(i.c.ConfDir, entry.Release))
+		must.NoError(t, RemoveEntries(i.c.ConfDir, entry.Release))
 		expect(t, i.c.ConfDir, original)
 	}
 }
 
 func TestConvertedListStaysIfTheOriginalIsLost(t *testing.T) {
 	i := newNode(t, files{"10-pods.conf" + convertedSuffix: chainedList})
-	must(t, RemoveEntries(i.c.ConfDir, entry.Release))
+	must.NoError(t, RemoveEntries(i.c.ConfDir, entry.Release))
 	expect(t, i.c.ConfDir, files{"10-pods.conf" + convertedSuffix: primaryList})
 }
 
@@ -218,7 +212,7 @@ func TestUnsafeNodeIsLeftUnchanged(t *testing.T) {
 func TestEntryNeedsTheBinary(t *testing.T) {
 	conf := files{"a.conflist": primaryList}
 	i := newNode(t, conf)
-	must(t, os.Remove(i.c.Source))
+	must.NoError(t, os.Remove(i.c.Source))
 	if err := i.sync(); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("got %v, want a missing file", err)
 	}
@@ -245,7 +239,7 @@ func TestConcurrentRewriteIsNotOverwritten(t *testing.T) {
 
 func TestSymbolicLinkIsKept(t *testing.T) {
 	i := newNode(t, files{"generated": primaryList})
-	must(t, os.Symlink("generated", filepath.Join(i.c.ConfDir, "a.conflist")))
-	must(t, i.sync())
+	must.NoError(t, os.Symlink("generated", filepath.Join(i.c.ConfDir, "a.conflist")))
+	must.NoError(t, i.sync())
 	expect(t, i.c.ConfDir, files{"generated": chainedList, "a.conflist": chainedList})
 }

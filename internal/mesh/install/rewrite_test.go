@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/containernetworking/cni/libcni"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // expectActive fails unless the runtime would use the plugin, with a primary configuration of the CNI version.
@@ -19,7 +21,7 @@ func expectActive(t *testing.T, dir, version string) {
 		t.Fatalf("the runtime has no configuration: %v", err)
 	}
 	list, err := libcni.NetworkConfFromFile(paths[0])
-	must(t, err)
+	must.NoError(t, err)
 	if list.CNIVersion != version || !mentionsPlugin(list.Bytes) {
 		t.Fatalf("the runtime would use %s, want version %s with the plugin: %s", paths[0], version, list.Bytes)
 	}
@@ -46,21 +48,21 @@ func TestPluginReturnsAfterThePrimaryCNIRewritesItsFile(t *testing.T) {
 				i := newNode(t, c.before)
 				i.c.OwnConfig = own
 				in := func(name string) string { return filepath.Join(i.c.ConfDir, name) }
-				must(t, i.sync())
+				must.NoError(t, i.sync())
 				if c.remove != "" {
-					must(t, os.RemoveAll(in(c.remove)))
+					must.NoError(t, os.RemoveAll(in(c.remove)))
 					_ = i.sync() // fails if no configuration is left
 				}
 				if c.byRename {
 					write(t, i.c.ConfDir, files{"new.tmp": newer})
-					must(t, os.Rename(in("new.tmp"), in(c.written)))
+					must.NoError(t, os.Rename(in("new.tmp"), in(c.written)))
 				} else {
 					write(t, i.c.ConfDir, files{c.written: newer})
 				}
 				later := time.Now().Add(time.Second) // file timestamps are coarser than this test
-				must(t, errors.Join(os.Chtimes(in(c.written), later, later), i.sync()))
+				must.NoError(t, errors.Join(os.Chtimes(in(c.written), later, later), i.sync()))
 				expectActive(t, i.c.ConfDir, "1.1.0")
-				must(t, RemoveEntries(i.c.ConfDir, entry.Release))
+				must.NoError(t, RemoveEntries(i.c.ConfDir, entry.Release))
 				expect(t, i.c.ConfDir, files{c.written: newer})
 			})
 		}
@@ -69,10 +71,10 @@ func TestPluginReturnsAfterThePrimaryCNIRewritesItsFile(t *testing.T) {
 
 func TestAnotherNetworkDoesNotReplaceAConvertedList(t *testing.T) {
 	i := newNode(t, files{"10-pods.conf": primaryConf})
-	must(t, i.sync())
+	must.NoError(t, i.sync())
 	write(t, i.c.ConfDir, files{"99-loopback.conf": `{"cniVersion": "1.0.0", "name": "lo", "type": "loopback"}`})
 	later := time.Now().Add(time.Second)
-	must(t, errors.Join(os.Chtimes(filepath.Join(i.c.ConfDir, "99-loopback.conf"), later, later), i.sync()))
+	must.NoError(t, errors.Join(os.Chtimes(filepath.Join(i.c.ConfDir, "99-loopback.conf"), later, later), i.sync()))
 	expectActive(t, i.c.ConfDir, "0.3.1")
 }
 
@@ -80,11 +82,11 @@ func TestOwnFileKeepsThePluginWithoutTheAgent(t *testing.T) {
 	const name = "10-pods.conflist"
 	i := newNode(t, files{name: primaryList})
 	i.c.OwnConfig = true
-	must(t, i.sync())
+	must.NoError(t, i.sync())
 	expect(t, i.c.ConfDir, files{ownFile: chainedList, name: primaryList})
 
 	// The copy outlasts a missing or half-written original.
-	must(t, os.Remove(filepath.Join(i.c.ConfDir, name)))
+	must.NoError(t, os.Remove(filepath.Join(i.c.ConfDir, name)))
 	for _, change := range []files{nil, {name: primaryList[:30]}} {
 		write(t, i.c.ConfDir, change)
 		if i.sync() == nil {
@@ -95,7 +97,7 @@ func TestOwnFileKeepsThePluginWithoutTheAgent(t *testing.T) {
 
 	write(t, i.c.ConfDir, files{name: primaryList})
 	i.c.OwnConfig = false
-	must(t, i.sync())
+	must.NoError(t, i.sync())
 	expect(t, i.c.ConfDir, files{name: chainedList})
 }
 

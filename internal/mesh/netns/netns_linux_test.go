@@ -3,6 +3,7 @@ package netns_test
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -10,13 +11,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 
 	"aether.io/aether/internal/mesh/netns"
+	"aether.io/aether/test/framework/must"
 	testnet "aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -24,17 +26,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // create sends an rtnetlink message in the pod.
 func create(t *testing.T, p *testnet.Pod, kind netlink.HeaderType, header []byte, attributes ...netlink.Attribute) {
 	t.Helper()
-	must(t, p.Do(func() error {
+	must.NoError(t, p.Do(func() error {
 		conn, err := netlink.Dial(unix.NETLINK_ROUTE, nil)
 		if err != nil {
 			return err
@@ -52,7 +47,7 @@ func create(t *testing.T, p *testnet.Pod, kind netlink.HeaderType, header []byte
 func eth0(t *testing.T, p *testnet.Pod) uint32 {
 	t.Helper()
 	var link *net.Interface
-	must(t, p.Do(func() (err error) {
+	must.NoError(t, p.Do(func() (err error) {
 		link, err = net.InterfaceByName("eth0")
 		return err
 	}))
@@ -72,7 +67,7 @@ func TestDoRunsInsideAndReturns(t *testing.T) {
 	p := testnet.New(t, t.TempDir())
 	const thread = "/proc/thread-self/ns/net"
 	home, err := netns.At(thread)
-	must(t, err)
+	must.NoError(t, err)
 	failure := errors.New("failure")
 	for range 50 {
 		var inside netns.Namespace
@@ -85,7 +80,7 @@ func TestDoRunsInsideAndReturns(t *testing.T) {
 		}
 	}
 	threads, err := filepath.Glob("/proc/self/task/*/ns/net")
-	must(t, err)
+	must.NoError(t, err)
 	for _, path := range threads {
 		if n, err := netns.At(path); err == nil && n.Inode != home.Inode {
 			t.Errorf("%s is still in another namespace", path)
@@ -95,16 +90,16 @@ func TestDoRunsInsideAndReturns(t *testing.T) {
 
 func TestDeletedOrReplacedNamespaceIsGone(t *testing.T) {
 	p, other := testnet.New(t, t.TempDir()), testnet.New(t, t.TempDir())
-	must(t, p.Verify())
+	must.NoError(t, p.Verify())
 	expectGone := func(when string) {
 		t.Helper()
 		if err := p.Do(func() error { return nil }); !errors.Is(err, netns.ErrGone) || !errors.Is(p.Verify(), netns.ErrGone) {
 			t.Errorf("%s: got %v, want ErrGone", when, err)
 		}
 	}
-	must(t, unix.Unmount(p.Path, unix.MNT_DETACH))
+	must.NoError(t, unix.Unmount(p.Path, unix.MNT_DETACH))
 	expectGone("unmounted")
-	must(t, unix.Mount(other.Path, p.Path, "", unix.MS_BIND, ""))
+	must.NoError(t, unix.Mount(other.Path, p.Path, "", unix.MS_BIND, ""))
 	expectGone("replaced")
 	p.Delete()
 	expectGone("deleted")
@@ -118,15 +113,15 @@ func TestFindRefusesAmbiguousMatches(t *testing.T) {
 	addAddress(t, impostor, victim.IP)
 	addAddress(t, impostor, absent)
 	// Neither a second path nor a leftover mount point is another namespace.
-	must(t, os.Symlink(plain.Path, filepath.Join(dir, "second")))
-	must(t, os.WriteFile(filepath.Join(dir, "leftover"), nil, 0o600))
+	must.NoError(t, os.Symlink(plain.Path, filepath.Join(dir, "second")))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "leftover"), nil, 0o600))
 
 	got, err := netns.Find(dir, map[string][]netip.Addr{
 		"plain": {plain.IP, plain6}, "victim": {victim.IP}, "impostor": {impostor.IP}, "absent victim": {absent},
 		"old": {reused.IP}, "new": {reused.IP},
 		"unknown": {netip.MustParseAddr("192.0.2.2")}, "no address": nil, "loopback": {netip.MustParseAddr("127.0.0.1")},
 	})
-	must(t, err)
+	must.NoError(t, err)
 	if want := (netns.Match{Namespace: plain.Namespace}); got["plain"] != want {
 		t.Errorf("plain: got %v, want %v", got["plain"], want)
 	}
@@ -150,35 +145,24 @@ func TestListenersAndConnections(t *testing.T) {
 		t.Errorf("got %v, want an error for port 18002 only", err)
 	}
 	p.Listen(t, "127.0.0.1:18002")
-	must(t, p.CheckListeners(18001, 18002))
+	must.NoError(t, p.CheckListeners(18001, 18002))
 
 	expectOpen := func(want int, ports ...uint16) {
 		t.Helper()
-		for late := time.After(20 * time.Second); ; {
-			got, err := p.OpenConnections(ports...)
-			must(t, err)
-			if got == want {
-				return
-			}
-			select {
-			case <-time.After(10 * time.Millisecond):
-			case <-late:
-				t.Fatalf("ports %v have %d connections, want %d", ports, got, want)
-			}
-		}
+		wait.Equal(t, fmt.Sprint("connections to ports ", ports), want, func() int { return must.Get(p.OpenConnections(ports...))(t) })
 	}
 	client, err := p.DialContext(t.Context(), "tcp", l.Addr().String())
-	must(t, err)
+	must.NoError(t, err)
 	server, err := l.Accept()
-	must(t, errors.Join(err, l.Close()))
+	must.NoError(t, errors.Join(err, l.Close()))
 	if p.CheckListeners(18001) == nil {
 		t.Error("a connection counts as a listener")
 	}
 	expectOpen(1, 18001, 18002)
 	expectOpen(0, 18002)
-	must(t, server.(*net.TCPConn).CloseWrite())
+	must.NoError(t, server.(*net.TCPConn).CloseWrite())
 	expectOpen(1, 18001)
-	must(t, errors.Join(client.Close(), server.Close()))
+	must.NoError(t, errors.Join(client.Close(), server.Close()))
 	expectOpen(0, 18001)
 }
 

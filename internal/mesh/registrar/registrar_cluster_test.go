@@ -21,6 +21,7 @@ import (
 	"aether.io/aether/test/cluster/apiserver"
 	testetcd "aether.io/aether/test/cluster/etcd"
 	"aether.io/aether/test/framework/controller"
+	"aether.io/aether/test/framework/wait"
 )
 
 const shop = `
@@ -89,16 +90,16 @@ func TestRegistrarFollowsTheAPIServer(t *testing.T) {
 	kubectl(shop, "apply", "-f", "-")
 	r := start(kube.New(local()))
 	a := new(agent).start(t, ca, r.GRPCAddress, "agent-1")
-	eventually(t, "Service shop/cart", a.names)
+	wait.Contains(t, "Service shop/cart", a.names)
 
 	kubectl(fmt.Sprintf(slice, kubectl("", "-n", "shop", "get", "pod", "cart", "-o", "jsonpath={.metadata.uid}")), "apply", "-f", "-")
-	eventually(t, "[10.0.0.2=]", a.endpoints)
+	wait.Contains(t, "[10.0.0.2=]", a.endpoints)
 	setStatus(`{"podIP":"10.0.0.1","podIPs":[{"ip":"10.0.0.1"}]}`)
-	eventually(t, "[10.0.0.1= 10.0.0.2=]", a.endpoints)
+	wait.Contains(t, "[10.0.0.1= 10.0.0.2=]", a.endpoints)
 	setStatus(`{"conditions":[{"type":"aether.io/Meshed","status":"True"}]}`)
 	const enrolled = "[10.0.0.1=spiffe://td/ns/shop/sa/cart 10.0.0.2=]"
-	eventually(t, enrolled, a.endpoints)
-	eventually(t, "Peer 10.0.0.1", a.names)
+	wait.Contains(t, enrolled, a.endpoints)
+	wait.Contains(t, "Peer 10.0.0.1", a.names)
 
 	// A replica of the etcd backend that lists the final state, namespace by namespace, has the same bytes.
 	shared := testetcd.Start(t, netip.MustParseAddr("127.0.0.1"))
@@ -107,15 +108,15 @@ func TestRegistrarFollowsTheAPIServer(t *testing.T) {
 		Local: local("default", "shop"), Endpoints: []string{shared.Endpoint()}, Namespace: "shop", PodName: "registrar",
 		TLS: etcd.TLSFiles{CA: shared.Authority.Pair().CertFile, Cert: user.CertFile, Key: user.KeyFile},
 	}))
-	eventually(t, `"publisher":true`, func() string { return other.inspect("/v1/clusters") })
+	wait.Contains(t, `"publisher":true`, func() string { return other.inspect("/v1/clusters") })
 	second := new(agent).start(t, ca, other.GRPCAddress, "agent-2")
-	eventually(t, a.Held().Version, func() string { return second.Held().Version })
+	wait.Contains(t, a.Held().Version, func() string { return second.Held().Version })
 
 	if err := errors.Join(api.Signal(apiserver.APIServer, syscall.SIGKILL), api.Stop(apiserver.APIServer)); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all watches are failing", r.readiness)
-	eventually(t, enrolled, new(agent).start(t, ca, r.GRPCAddress, "agent-3").endpoints)
+	wait.Contains(t, "all watches are failing", r.readiness)
+	wait.Contains(t, enrolled, new(agent).start(t, ca, r.GRPCAddress, "agent-3").endpoints)
 	if err := api.Start(apiserver.APIServer); err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +124,7 @@ func TestRegistrarFollowsTheAPIServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	kubectl("", "-n", "shop", "delete", "pod", "cart")
-	eventually(t, "[10.0.0.2=]", a.endpoints)
-	eventually(t, "[Service default/kubernetes Service shop/cart]", a.names)
-	eventually(t, "200 OK", r.readiness)
+	wait.Contains(t, "[10.0.0.2=]", a.endpoints)
+	wait.Contains(t, "[Service default/kubernetes Service shop/cart]", a.names)
+	wait.Contains(t, "200 OK", r.readiness)
 }

@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/test/framework/controller"
+	"aether.io/aether/test/framework/wait"
 )
 
 // script is a backend that publishes the deltas sent to it.
@@ -75,26 +76,26 @@ func TestAgentReceivesRecordsAfterTheFirstSync(t *testing.T) {
 	ca, backend := controller.New(t), make(script)
 	r := startReplica(t, ca, loopback(t), backend)
 	a := new(agent).start(t, ca, r.GRPCAddress, "agent-1")
-	eventually(t, `coxswain_discovery_streams_total{result="Unavailable"}`, r.metrics)
+	wait.Contains(t, `coxswain_discovery_streams_total{result="Unavailable"}`, r.metrics)
 	if got := r.readiness(); !strings.HasPrefix(got, "503") {
 		t.Errorf("before the first sync, readiness is %s", got)
 	}
 
 	ca.Bootstrap.Down() // the controller is not needed until an SVID expires
 	backend <- peers(t, "10.0.0.1")
-	eventually(t, "[Peer 10.0.0.1]", a.names)
+	wait.Contains(t, "[Peer 10.0.0.1]", a.names)
 	backend <- resource.Delta{Changed: peers(t, "10.0.0.2").Changed, Removed: resource.NamesOf(peers(t, "10.0.0.1").Changed...)}
-	eventually(t, "[Peer 10.0.0.2]", a.names)
+	wait.Contains(t, "[Peer 10.0.0.2]", a.names)
 	a.mu.Lock()
 	if a.updates != 2 {
 		t.Errorf("the agent received %d snapshots, want one per delta and none before the first", a.updates)
 	}
 	a.mu.Unlock()
-	eventually(t, "200 OK", r.readiness)
-	eventually(t, "200 OK", func() string { return r.get(r.HealthAddress, "/healthz") })
-	eventually(t, "aether_registrar_records 1", r.metrics)
-	eventually(t, `"name":"10.0.0.2"`, func() string { return r.inspect("/v1/resources") })
-	eventually(t, `"agent-1"`, func() string { return r.inspect("/v1/proxies") })
+	wait.Contains(t, "200 OK", r.readiness)
+	wait.Contains(t, "200 OK", func() string { return r.get(r.HealthAddress, "/healthz") })
+	wait.Contains(t, "aether_registrar_records 1", r.metrics)
+	wait.Contains(t, `"name":"10.0.0.2"`, func() string { return r.inspect("/v1/resources") })
+	wait.Contains(t, `"agent-1"`, func() string { return r.inspect("/v1/proxies") })
 }
 
 func TestAgentAcceptsAReplicaWithOlderRecords(t *testing.T) {
@@ -102,11 +103,11 @@ func TestAgentAcceptsAReplicaWithOlderRecords(t *testing.T) {
 	first := startReplica(t, ca, loopback(t), backend)
 	backend <- peers(t, "10.0.0.1", "10.0.0.2")
 	a := (&agent{mark: resource.Watermark{Epoch: 7}}).start(t, ca, first.GRPCAddress, "agent-1")
-	eventually(t, "[Peer 10.0.0.1 Peer 10.0.0.2]", a.names)
+	wait.Contains(t, "[Peer 10.0.0.1 Peer 10.0.0.2]", a.names)
 	first.stop()
 	startReplica(t, ca, first.GRPCAddress, backend)
 	backend <- peers(t, "10.0.0.1")
-	eventually(t, "[Peer 10.0.0.1]", a.names)
+	wait.Contains(t, "[Peer 10.0.0.1]", a.names)
 }
 
 func TestOnlyAgentsMaySubscribe(t *testing.T) {

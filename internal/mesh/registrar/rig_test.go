@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -25,6 +24,7 @@ import (
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -35,21 +35,6 @@ const (
 	registrarID = accounts + "aether-registrar"
 	agentID     = accounts + "aether-agent"
 )
-
-// eventually waits until the result of get contains want.
-func eventually(t *testing.T, want string, get func() string) {
-	t.Helper()
-	deadline := time.Now().Add(timeout)
-	for range time.Tick(5 * time.Millisecond) {
-		got := get()
-		if strings.Contains(got, want) {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %q; last seen: %s", want, got)
-		}
-	}
-}
 
 // background runs a component until the test ends or stop is called.
 func background(t *testing.T, run func(context.Context) error) (stop func()) {
@@ -103,7 +88,7 @@ func startWithoutDenials(t *testing.T, ca *controller.Controller, address string
 	}}
 	ca.Answer(ca.AnswerForPod(registrarID, "registrar", time.Hour))
 	r.stop = background(t, func(ctx context.Context) error { return registrar.Run(ctx, r.Config) })
-	eventually(t, `{"name":"identity","state":"ok"}`, r.readiness)
+	wait.Contains(t, `{"name":"identity","state":"ok"}`, r.readiness)
 	r.trust = ca.Next(t)
 	return r
 }
@@ -144,7 +129,7 @@ func newIdentity(t *testing.T, ca *controller.Controller, id, pod string) *ident
 	}
 	ca.Answer(ca.AnswerForPod(id, pod, time.Hour))
 	background(t, source.Run)
-	eventually(t, "true", func() string { return fmt.Sprint(source.Current() != nil, source.Failure()) })
+	wait.Contains(t, "true", func() string { return fmt.Sprint(source.Current() != nil, source.Failure()) })
 	return source
 }
 

@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/largemesh"
+	"aether.io/aether/test/framework/wait"
 )
 
 // TestLongScale prints the registrar's results of "make bench BENCHFLAGS='-only scale'", on lines that
@@ -29,7 +30,7 @@ func TestLongScale(t *testing.T) {
 			ca, backend := controller.New(t), make(script)
 			r := startReplica(t, ca, loopback(t), backend)
 			backend <- resource.Delta{Changed: mesh.Records()}
-			eventually(t, "200 OK", r.readiness)
+			wait.Contains(t, "200 OK", r.readiness)
 			received := make(chan int, agents)
 			expect := func(records int) {
 				t.Helper()

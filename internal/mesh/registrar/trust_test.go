@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
 	"aether.io/aether/test/framework/controller"
+	"aether.io/aether/test/framework/wait"
 )
 
 // push sends the Trust scope and waits for the ACK.
@@ -114,7 +115,7 @@ func TestRegistrarWaitsForTheFirstDenialList(t *testing.T) {
 	ca, backend := controller.New(t), make(script)
 	r := startWithoutDenials(t, ca, loopback(t), backend)
 	backend <- peers(t, "10.0.0.1")
-	eventually(t, `{"name":"backend","state":"ok"}`, r.readiness)
+	wait.Contains(t, `{"name":"backend","state":"ok"}`, r.readiness)
 	early := new(agent).start(t, ca, r.GRPCAddress, "agent-1")
 
 	r.trust.End(status.Error(codes.Unavailable, "restarting")) // as during a rolling upgrade
@@ -123,7 +124,7 @@ func TestRegistrarWaitsForTheFirstDenialList(t *testing.T) {
 		t.Errorf("readiness without a denial list: %s", got)
 	}
 	push(t, st, 1, []string{agentID}, ca.CA.Root)
-	eventually(t, "200 OK", r.readiness)
+	wait.Contains(t, "200 OK", r.readiness)
 	if _, err := subscribe(t, r, newIdentity(t, ca, agentID, "client"), scope.Registry())(); !discovery.IsDenied(err) {
 		t.Errorf("a new stream got %v, want a denial", err)
 	}

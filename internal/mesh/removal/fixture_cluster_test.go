@@ -19,11 +19,12 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // release is an installation with an agent and a meshed pod on each node. The API server has no
@@ -46,16 +47,6 @@ type release struct {
 
 const downNode = "down"
 
-func must[T any](v T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v
-	}
-}
-
 var (
 	create = metav1.CreateOptions{}
 	update = metav1.UpdateOptions{}
@@ -67,10 +58,10 @@ func install(t *testing.T, admin *rest.Config, nodes ...string) *release {
 	r := &release{T: t, admin: kubernetes.NewForConfigOrDie(admin), system: "system-" + id, apps: "apps-" + id, nodes: nodes}
 	core, ctx := r.admin.CoreV1(), t.Context()
 	for _, namespace := range []string{r.system, r.apps} {
-		must(core.Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, create))(t)
-		must(core.ServiceAccounts(namespace).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, create))(t)
+		must.Get(core.Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, create))(t)
+		must.Get(core.ServiceAccounts(namespace).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, create))(t)
 	}
-	must(r.admin.AppsV1().DaemonSets(r.system).Create(ctx, decode[appsv1.DaemonSet](t, agentManifest), create))(t)
+	must.Get(r.admin.AppsV1().DaemonSets(r.system).Create(ctx, decode[appsv1.DaemonSet](t, agentManifest), create))(t)
 	r.startPod(metav1.ObjectMeta{Namespace: r.system, Name: "controller", Labels: labelsOf(controllerComponent)}, nodes[0], corev1.PodReady)
 	for _, node := range nodes {
 		r.startPod(metav1.ObjectMeta{Namespace: r.system, Name: "agent-" + node, Labels: labelsOf(agentComponent)}, node, corev1.PodReady)
@@ -89,31 +80,30 @@ func (r *release) grant(user string) {
 	for namespace, rules := range map[string][]rbacv1.PolicyRule{r.system: p.Release, r.apps: p.Workloads, "": p.Cluster} {
 		name := metav1.ObjectMeta{Name: user + namespace}
 		role := rbacv1.RoleRef{Kind: "ClusterRole", Name: name.Name}
-		must(rbac.ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: name, Rules: rules}, create))(r.T)
+		must.Get(rbac.ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: name, Rules: rules}, create))(r.T)
 		if namespace == "" {
-			must(rbac.ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{ObjectMeta: name, Subjects: subjects, RoleRef: role}, create))(r.T)
+			must.Get(rbac.ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{ObjectMeta: name, Subjects: subjects, RoleRef: role}, create))(r.T)
 		} else {
-			must(rbac.RoleBindings(namespace).Create(ctx, &rbacv1.RoleBinding{ObjectMeta: name, Subjects: subjects, RoleRef: role}, create))(r.T)
+			must.Get(rbac.RoleBindings(namespace).Create(ctx, &rbacv1.RoleBinding{ObjectMeta: name, Subjects: subjects, RoleRef: role}, create))(r.T)
 		}
 		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: user, ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: rules[0].Verbs[0], Resource: rules[0].Resources[0]},
 		}}
-		must(0, wait.PollUntilContextTimeout(ctx, 10*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-			result, err := r.admin.AuthorizationV1().SubjectAccessReviews().Create(ctx, review, create)
-			return err == nil && result.Status.Allowed, err
-		}))(r.T)
+		wait.Until(r, "the permissions are in effect", func() bool {
+			return must.Get(r.admin.AuthorizationV1().SubjectAccessReviews().Create(ctx, review, create))(r.T).Status.Allowed
+		})
 	}
 }
 
 func (r *release) startPod(meta metav1.ObjectMeta, node string, conditions ...corev1.PodConditionType) {
 	pods := r.admin.CoreV1().Pods(meta.Namespace)
 	spec := corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "c", Image: "i"}}}
-	p := must(pods.Create(r.Context(), &corev1.Pod{ObjectMeta: meta, Spec: spec}, create))(r.T)
+	p := must.Get(pods.Create(r.Context(), &corev1.Pod{ObjectMeta: meta, Spec: spec}, create))(r.T)
 	p.Status.Phase = corev1.PodRunning
 	for _, c := range conditions {
 		p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: c, Status: corev1.ConditionTrue})
 	}
-	must(pods.UpdateStatus(r.Context(), p, update))(r.T)
+	must.Get(pods.UpdateStatus(r.Context(), p, update))(r.T)
 }
 
 func (r *release) pod(namespace, name string) *corev1.Pod {
@@ -121,19 +111,19 @@ func (r *release) pod(namespace, name string) *corev1.Pod {
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
-	return must(p, err)(r.T)
+	return must.Get(p, err)(r.T)
 }
 
 func (r *release) deletePod(name string) {
 	if r.pod(r.system, name) != nil {
-		must(0, r.admin.CoreV1().Pods(r.system).Delete(r.Context(), name, now))(r.T)
+		must.NoError(r.T, r.admin.CoreV1().Pods(r.system).Delete(r.Context(), name, now))
 	}
 }
 
 func (r *release) state() state {
 	c := r.config
 	c.Namespaces = []string{r.apps}
-	return must(must(New(c))(r.T).inspect(r.Context()))(r.T)
+	return must.Get(must.Get(New(c))(r.T).inspect(r.Context()))(r.T)
 }
 
 func (r *release) settle() {
@@ -149,7 +139,7 @@ func (r *release) settle() {
 			}
 		} else if s.agent != nil && s.requested && node != r.stuck && r.pod(r.system, "controller") != nil && mesh.IsEnrolled(app) {
 			app.Status.Conditions = app.Status.Conditions[:1]
-			must(r.admin.CoreV1().Pods(r.apps).UpdateStatus(r.Context(), app, update))(r.T)
+			must.Get(r.admin.CoreV1().Pods(r.apps).UpdateStatus(r.Context(), app, update))(r.T)
 		}
 	}
 	r.stopping = s.agent == nil
@@ -180,7 +170,7 @@ func (r *release) runCleanup(d *appsv1.DaemonSet) {
 		owner := metav1.NewControllerRef(d, appsv1.SchemeGroupVersion.WithKind("DaemonSet"))
 		r.startPod(metav1.ObjectMeta{Namespace: r.system, Name: "cleanup-" + node, Labels: d.Spec.Template.Labels, OwnerReferences: []metav1.OwnerReference{*owner}}, node, conditions...)
 	}
-	must(r.admin.AppsV1().DaemonSets(r.system).UpdateStatus(r.Context(), d, update))(r.T)
+	must.Get(r.admin.AppsV1().DaemonSets(r.system).UpdateStatus(r.Context(), d, update))(r.T)
 }
 
 type roundTripper func(*http.Request) (*http.Response, error)
@@ -212,7 +202,7 @@ func (r *release) remove(writes int) (string, error) {
 			return resp, err
 		})
 	})
-	err := must(New(c))(r.T).Run(ctx)
+	err := must.Get(New(c))(r.T).Run(ctx)
 	r.Logf("%s%v", &out, err)
 	return fmt.Sprint(&out, err), err
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"aether.io/aether/test/cluster/apiserver"
+	"aether.io/aether/test/framework/must"
 )
 
 // The cleanups that follow from agentManifest.
@@ -30,7 +31,7 @@ func TestRemoval(t *testing.T) {
 	server := apiserver.Start(t)
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: downNode}}
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}
-	must(kubernetes.NewForConfigOrDie(server.Config).CoreV1().Nodes().Create(t.Context(), node, create))(t)
+	must.Get(kubernetes.NewForConfigOrDie(server.Config).CoreV1().Nodes().Create(t.Context(), node, create))(t)
 
 	scenarios := map[string]func(*release){
 		"complete, then repeated":  completeAndRepeated,
@@ -73,7 +74,7 @@ func dryRun(r *release) {
 	var out bytes.Buffer
 	c := r.config
 	c.Out = &out
-	if planned := must(must(New(c))(r.T).DryRun(r.Context()))(r.T); !planned || !strings.Contains(out.String(), "7. Delete ConfigMap") {
+	if planned := must.Get(must.Get(New(c))(r.T).DryRun(r.Context()))(r.T); !planned || !strings.Contains(out.String(), "7. Delete ConfigMap") {
 		r.Errorf("planned %t:\n%s", planned, &out)
 	}
 	if s := r.state(); s.agent == nil || s.cleanup != nil || s.requested {
@@ -99,7 +100,7 @@ func interrupted(r *release, writes int) {
 
 func noPodEnrolled(r *release) {
 	r.config.Drain = time.Hour
-	must(0, must(New(r.config))(r.T).clearConditions(r.Context()))(r.T)
+	must.NoError(r.T, must.Get(New(r.config))(r.T).clearConditions(r.Context()))
 	r.want(true, "no pod is in the mesh")
 	r.wantRemoved(cleanedA, cleanedB)
 }
@@ -113,7 +114,7 @@ func controllerGone(r *release) {
 
 func hooksDidNotRun(r *release) {
 	r.config.Drain = time.Hour
-	must(0, r.admin.AppsV1().DaemonSets(r.system).Delete(r.Context(), AgentDaemonSet, now))(r.T)
+	must.NoError(r.T, r.admin.AppsV1().DaemonSets(r.system).Delete(r.Context(), AgentDaemonSet, now))
 	for _, pod := range []string{"controller", "agent-a", "agent-b"} {
 		r.deletePod(pod)
 	}
@@ -153,7 +154,7 @@ func cleanupFails(r *release) {
 func agentsReturn(r *release) {
 	r.after = func(out string) {
 		if strings.Contains(out, "\n5. ") {
-			must(r.admin.AppsV1().DaemonSets(r.system).Create(r.Context(), decode[appsv1.DaemonSet](r.T, agentManifest), create))(r.T)
+			must.Get(r.admin.AppsV1().DaemonSets(r.system).Create(r.Context(), decode[appsv1.DaemonSet](r.T, agentManifest), create))(r.T)
 			r.after = nil
 		}
 	}

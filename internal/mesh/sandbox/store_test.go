@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/test/framework/must"
 )
 
 var addresses = cmpopts.EquateComparable(netip.Addr{})
@@ -34,13 +35,6 @@ const version1 = `{"version":1,"id":"a","netns":{"path":"/var/run/netns/cni-1","
 "pod":{"namespace":"shop","name":"api","uid":"u1"},"ips":["10.0.0.2","fd00::2"],
 "enrolledWhileRunning":true,"phase":"Leaving","since":"2026-01-02T03:04:05Z","later":1}`
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestStoreKeepsSandboxes(t *testing.T) {
 	s := sandbox.Store{Dir: filepath.Join(t.TempDir(), "registry")}
 	expect := func(want ...sandbox.Sandbox) {
@@ -52,17 +46,17 @@ func TestStoreKeepsSandboxes(t *testing.T) {
 	}
 	expect()
 	a, b := example("a"), example(sandbox.DiscoveredID("/var/run/netns/cni-1"))
-	must(t, s.Put(b))
-	must(t, s.Put(a))
+	must.NoError(t, s.Put(b))
+	must.NoError(t, s.Put(a))
 	a.Phase = sandbox.Excluded
-	must(t, s.Put(a))
+	must.NoError(t, s.Put(a))
 	expect(a, b)
 	if info, err := os.Stat(filepath.Join(s.Dir, "sandboxes", "a.json")); err != nil || info.Mode() != 0o600 {
 		t.Errorf("the file is %v, %v, want mode 0600", info, err)
 	}
 
-	must(t, s.Delete("a"))
-	must(t, s.Delete("a"))
+	must.NoError(t, s.Delete("a"))
+	must.NoError(t, s.Delete("a"))
 	expect(b)
 	if s.Has("a") || !s.Has("netns-cni-1") {
 		t.Errorf("Has returns %t for the deleted sandbox and %t for the other", s.Has("a"), s.Has("netns-cni-1"))
@@ -81,12 +75,12 @@ func TestCorruptFileDoesNotBlockOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := sandbox.Store{Dir: t.TempDir()}
-			must(t, s.Put(example("c")))
+			must.NoError(t, s.Put(example("c")))
 			for file, content := range map[string]string{"a.json": version1, "b.json": c.content, ".d.json.123": "{"} {
-				must(t, os.WriteFile(filepath.Join(s.Dir, "sandboxes", file), []byte(content), 0o600))
+				must.NoError(t, os.WriteFile(filepath.Join(s.Dir, "sandboxes", file), []byte(content), 0o600))
 			}
 			got, corrupt, err := s.List()
-			must(t, err)
+			must.NoError(t, err)
 			if diff := cmp.Diff([]sandbox.Sandbox{example("a"), example("c")}, got, addresses); diff != "" {
 				t.Errorf("sandboxes (-want +got):\n%s", diff)
 			}
@@ -99,8 +93,8 @@ func TestCorruptFileDoesNotBlockOthers(t *testing.T) {
 
 func TestNamesCannotLeaveTheDirectory(t *testing.T) {
 	s := sandbox.Store{Dir: t.TempDir()}
-	must(t, s.Put(example("a")))
-	must(t, s.SetManaged([]string{"shop"}))
+	must.NoError(t, s.Put(example("a")))
+	must.NoError(t, s.SetManaged([]string{"shop"}))
 	for _, name := range []string{"", ".", "..", "../sandboxes/a", "../namespaces/shop", "/a"} {
 		managed, _ := s.IsManaged(name)
 		if s.Put(example(name)) == nil || s.Delete(name) == nil || s.SetManaged([]string{name}) == nil || s.Has(name) || managed {
@@ -116,7 +110,7 @@ func TestManagedNamespaces(t *testing.T) {
 		var got []string
 		for _, name := range []string{"a", "b", "c"} {
 			managed, err := s.IsManaged(name)
-			must(t, err)
+			must.NoError(t, err)
 			if managed {
 				got = append(got, name)
 			}
@@ -127,13 +121,13 @@ func TestManagedNamespaces(t *testing.T) {
 		}
 	}
 	expect()
-	must(t, s.SetManaged([]string{"b", "a", "b"}))
+	must.NoError(t, s.SetManaged([]string{"b", "a", "b"}))
 	expect("a", "b")
-	must(t, s.SetManaged([]string{"c", "b"}))
+	must.NoError(t, s.SetManaged([]string{"c", "b"}))
 	expect("b", "c")
 
-	must(t, s.Put(example("a")))
-	must(t, s.Clear())
+	must.NoError(t, s.Put(example("a")))
+	must.NoError(t, s.Clear())
 	expect()
 	if left, err := os.ReadDir(s.Dir); err != nil || len(left) > 0 {
 		t.Errorf("Clear left %v, %v", left, err)

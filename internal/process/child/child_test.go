@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"aether.io/aether/internal/process/child"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -46,20 +47,6 @@ func alive(pid int) bool {
 	}
 	rest := string(stat[bytes.LastIndexByte(stat, ')')+1:])
 	return !strings.HasPrefix(strings.TrimSpace(rest), "Z")
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.After(20 * time.Second)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("gave up waiting until %s", what)
-		case <-tick.C:
-		}
-	}
 }
 
 func TestRunRestartsAChildThatIsKilledAndStopsIt(t *testing.T) {
@@ -114,7 +101,7 @@ func TestRunKillsAChildThatIgnoresSIGTERM(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- p.Run(ctx) }()
 	pid := <-starts
-	eventually(t, "the child ignores SIGTERM", func() bool { _, err := os.Stat(ready); return err == nil })
+	wait.Until(t, "the child ignores SIGTERM", func() bool { _, err := os.Stat(ready); return err == nil })
 	cancel()
 	if err := <-done; err != nil {
 		t.Fatal(err)
@@ -199,7 +186,7 @@ func TestNoOrphanWhenTheParentIsKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	var pid int
-	eventually(t, "the parent has started its child", func() bool {
+	wait.Until(t, "the parent has started its child", func() bool {
 		b, err := os.ReadFile(pidFile)
 		if err != nil {
 			return false
@@ -212,7 +199,7 @@ func TestNoOrphanWhenTheParentIsKilled(t *testing.T) {
 	}
 	_ = par.Process.Kill()
 	_ = par.Wait()
-	eventually(t, "the child is gone", func() bool { return !alive(pid) })
+	wait.Until(t, "the child is gone", func() bool { return !alive(pid) })
 }
 
 // A usage error is fatal only on the first run. After that, the instance may already be serving

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) {
@@ -89,12 +91,8 @@ func TestConnectionsPerAddressAreLimited(t *testing.T) {
 		t.Fatalf("a connection over the limit got status %d, want it closed", code)
 	}
 	_ = conns[0].Close()
-	deadline := time.Now().Add(testTimeout)
-	for send(t, dial(t, address), request) != http.StatusOK { // the server notices the close asynchronously
-		if time.Now().After(deadline) {
-			t.Fatal("closing a connection did not free its slot")
-		}
-	}
+	// The server notices the close asynchronously.
+	wait.Equal(t, "the status in the freed slot", http.StatusOK, func() int { return send(t, dial(t, address), request) })
 }
 
 func TestRequestBodyAndOversizedHeaderAreRejected(t *testing.T) {

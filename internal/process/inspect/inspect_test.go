@@ -3,6 +3,7 @@ package inspect_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
@@ -15,6 +16,8 @@ import (
 
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/journal"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -25,22 +28,20 @@ func start(t *testing.T, j *journal.Journal, pages map[string]inspect.Page) stri
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() {
+		defer close(done)
 		done <- inspect.Serve(ctx, slog.New(slog.DiscardHandler), socket, inspect.Handler(slog.New(slog.DiscardHandler), j, pages, nil))
 	}()
 	t.Cleanup(func() { cancel(); <-done })
-	for {
+	// A dial error includes the random path, which may contain "404".
+	wait.Contains(t, "404 Not Found", func() string {
+		if len(done) > 0 {
+			t.Fatalf("Serve: %v", <-done)
+		}
 		c := inspect.NewClient(socket)
-		err := c.Get(t.Context(), "/nothing", new(any))
-		c.Close()
-		if err != nil && strings.Contains(err.Error(), "404 Not Found") { // a dial error includes the random path, which may contain "404"
-			return socket
-		}
-		select {
-		case err := <-done:
-			t.Fatalf("Serve: %v", err)
-		case <-time.After(time.Millisecond):
-		}
-	}
+		defer c.Close()
+		return fmt.Sprint(c.Get(t.Context(), "/nothing", new(any)))
+	})
+	return socket
 }
 
 func TestGetReturnsPageOrItsError(t *testing.T) {
@@ -110,18 +111,7 @@ func TestDeletedSocketIsRecreated(t *testing.T) {
 	c := inspect.NewClient(socket)
 	defer c.Close()
 	answers := func() bool { return c.Get(t.Context(), "/v1/good", new(int)) == nil }
-	deadline := time.After(20 * time.Second)
-	for unblocked := false; !answers() || !unblocked; {
-		select {
-		case <-deadline:
-			t.Fatal("the socket was not recreated")
-		case <-time.After(10 * time.Millisecond):
-		}
-		if !unblocked && !answers() {
-			unblocked = true
-			if err := os.Remove(dir); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
+	wait.Until(t, "the socket is gone", func() bool { return !answers() })
+	must.NoError(t, os.Remove(dir))
+	wait.Until(t, "the socket is recreated", answers)
 }

@@ -153,19 +153,3 @@ func (l *lines) String() string {
 	defer l.mu.Unlock()
 	return l.text.String()
 }
-
-// until polls a condition. On timeout it fails the test with the output of dump.
-func until(t *testing.T, what string, is func() bool, dump func() any) {
-	t.Helper()
-	deadline := time.NewTimer(testTimeout)
-	defer deadline.Stop()
-	ticker := time.NewTicker(10 * time.Millisecond)
-	defer ticker.Stop()
-	for !is() {
-		select {
-		case <-deadline.C:
-			t.Fatalf("timed out waiting for %s: %v", what, dump())
-		case <-ticker.C:
-		}
-	}
-}

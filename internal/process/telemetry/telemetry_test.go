@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -17,6 +18,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"aether.io/aether/test/framework/controller"
+	"aether.io/aether/test/framework/wait"
 )
 
 // allSignals returns a Config that exports every signal to endpoint.
@@ -53,9 +55,9 @@ func TestAllSignalsAreExportedWithResourceAttributes(t *testing.T) {
 	log.DebugContext(ctx, "for developers")
 	log.WarnContext(ctx, "look at this", "error", errors.New("it is broken"))
 	span.End()
-	until(t, "spans, records and metrics", func() bool {
+	wait.Until(t, "spans, records and metrics", func() bool {
 		return len(s.spanNames()) > 0 && len(s.records()) > 0 && slices.Contains(s.metricNames(), "aether_otlp_exports_total")
-	}, func() any { return []any{s.spanNames(), s.records(), s.metricNames()} })
+	}, wait.Dump(func() string { return fmt.Sprint(s.spanNames(), s.records(), s.metricNames()) }))
 
 	if got := s.records(); len(got) != 1 || got[0].GetSeverityText() != "WARN" || got[0].GetBody().GetStringValue() != "look at this" ||
 		string(got[0].GetTraceId()) != string(ids(span)) || !strings.Contains(got[0].String(), "it is broken") {
@@ -117,13 +119,13 @@ func TestCollectorOutageIsLoggedOnceAndRecovers(t *testing.T) {
 	c, r := allSignals(addr, logged)
 	c.Traces, c.Logs = false, false
 	start(t, c)
-	until(t, "two failed exports", func() bool { return value(t, r, "aether_otlp_exports_total", "failed") >= 2 }, func() any { return logged.String() })
+	wait.Until(t, "two failed exports", func() bool { return value(t, r, "aether_otlp_exports_total", "failed") >= 2 }, wait.Dump(logged.String))
 	if n := strings.Count(logged.String(), "telemetry cannot be exported"); n != 1 {
 		t.Errorf("the failure was logged %d times, want once:\n%s", n, logged)
 	}
 	s := newSink(t, addr, nil)
-	until(t, "metrics", func() bool { return slices.Contains(s.metricNames(), "aether_otlp_failing") }, func() any { return logged.String() })
-	until(t, "the recovery log record", func() bool { return strings.Contains(logged.String(), "telemetry is exported again") }, func() any { return logged.String() })
+	wait.Until(t, "metrics", func() bool { return slices.Contains(s.metricNames(), "aether_otlp_failing") }, wait.Dump(logged.String))
+	wait.Until(t, "the recovery log record", func() bool { return strings.Contains(logged.String(), "telemetry is exported again") }, wait.Dump(logged.String))
 }
 
 func TestHungCollectorDoesNotBlockProcess(t *testing.T) {
@@ -179,7 +181,7 @@ func TestUnverifiedCollectorReceivesNothing(t *testing.T) {
 			tel.SetCASource(a)
 		}
 		before := value(t, r, "aether_otlp_exports_total", "failed")
-		until(t, "a failed export "+name, func() bool { return value(t, r, "aether_otlp_exports_total", "failed") > before }, func() any { return logged.String() })
+		wait.Until(t, "a failed export "+name, func() bool { return value(t, r, "aether_otlp_exports_total", "failed") > before }, wait.Dump(logged.String))
 		if got := s.metricNames(); len(got) > 0 {
 			t.Errorf("%s: the collector received %v", name, got)
 		}

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/wait"
 )
 
 // running is a running Drain and its socket.
@@ -51,13 +52,7 @@ func (r *running) request(t *testing.T) <-chan error {
 	done := make(chan error, 1)
 	go func() {
 		defer cancel()
-		for { // the socket may not exist yet
-			err := drain.Request(ctx, r.socket)
-			if err == nil || ctx.Err() != nil {
-				done <- err
-				return
-			}
-		}
+		done <- wait.Poll(ctx, func(ctx context.Context) error { return drain.Request(ctx, r.socket) }) // the socket may not exist yet
 	}()
 	return done
 }
@@ -102,7 +97,7 @@ func TestRollingUpdateLosesNoRequests(t *testing.T) {
 	slow := make(chan error, 1)
 	slowClient := &http.Client{Transport: &http.Transport{DialContext: service.dial}}
 	go func() { slow <- post(context.WithoutCancel(t.Context()), slowClient, "3s") }()
-	eventually(t, "the slow request", func() bool { return before.connections() == 7 })
+	wait.Until(t, "the slow request", func() bool { return before.connections() == 7 })
 
 	asked := old.request(t)
 	old.reaches(t, drain.Leaving)
@@ -204,6 +199,6 @@ func TestRestartedProxyCancelsDrain(t *testing.T) {
 		}
 	}
 	startDrain(t, e, drain.Timing{Timeout: time.Second})
-	eventually(t, "connections are kept", func() bool { return !closes() })
+	wait.Until(t, "connections are kept", func() bool { return !closes() })
 	client.CloseIdleConnections()
 }

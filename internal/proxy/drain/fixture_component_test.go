@@ -21,6 +21,7 @@ import (
 
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/wait"
 )
 
 const testTimeout = time.Minute
@@ -92,7 +93,7 @@ func startEnvoy(t *testing.T, backend *echo.Server) *envoy {
 			t.Logf("Envoy log:\n%s", text[max(0, len(text)-4000):])
 		}
 	})
-	eventually(t, "Envoy's listener", func() bool {
+	wait.Until(t, "Envoy's listener", func() bool {
 		e.address = strings.TrimPrefix(strings.TrimSpace(e.page("/listeners")), "web::")
 		return e.address != "" && !strings.HasSuffix(e.address, ":0")
 	})
@@ -125,22 +126,6 @@ func (e *envoy) connections() int {
 		e.t.Fatal(err)
 	}
 	return n
-}
-
-// eventually polls a condition and fails the test on timeout.
-func eventually(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	deadline := time.NewTimer(testTimeout)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !is() {
-		select {
-		case <-deadline.C:
-			t.Fatalf("%s: timed out after %s", what, testTimeout)
-		case <-tick.C:
-		}
-	}
 }
 
 // fakeService simulates a Service by choosing the Envoy that receives new connections.
@@ -213,7 +198,7 @@ func post(ctx context.Context, client *http.Client, delay string) error {
 func (tr *traffic) awaitRequests(t *testing.T, n int64) {
 	t.Helper()
 	from := tr.served.Load()
-	eventually(t, "traffic", func() bool { return tr.served.Load() >= from+n })
+	wait.Until(t, "traffic", func() bool { return tr.served.Load() >= from+n })
 }
 
 // expectNoFailures stops the traffic and fails the test if any request failed.

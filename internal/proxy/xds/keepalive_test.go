@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // The bootstrap makes Envoy ping every 10s. gRPC's default policy treats that as abuse and would keep
@@ -56,14 +58,8 @@ func TestFrequentKeepalivePingsAreAllowed(t *testing.T) {
 // connect dials socket, waiting until the server listens.
 func connect(t *testing.T, socket string) net.Conn {
 	t.Helper()
-	for end := time.Now().Add(testTimeout); ; {
-		conn, err := net.Dial("unix", socket)
-		if err == nil {
-			t.Cleanup(func() { _ = conn.Close() })
-			return conn
-		}
-		if time.Now().After(end) {
-			t.Fatalf("dial %s: %v", socket, err)
-		}
-	}
+	var conn net.Conn
+	wait.For(t, "the server listens", func() (err error) { conn, err = net.Dial("unix", socket); return err })
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn
 }

@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/test/framework/wait"
 )
 
 // backend starts a server that responds with name, and returns its port.
@@ -114,34 +115,18 @@ func TestLayoutChangeKeepsRoutingOnExistingConnections(t *testing.T) {
 	}
 	more := func() {
 		from := answers.Load()
-		r.await("answers", func() bool { return answers.Load() > from+200 })
+		wait.Until(r.t, "answers", func() bool { return answers.Load() > from+200 })
 	}
 	more()
 	for range 2 {
 		r.table(true, many)
 		r.clean(r.apply(false))
-		r.await("removal of the single scope", func() bool { return r.scopes(admin) == 302 })
+		wait.Until(r.t, "removal of the single scope", func() bool { return r.scopes(admin) == 302 })
 		more()
 		r.table(false, few)
 		r.clean(r.apply(false))
-		r.await("removal of the per-host scopes", func() bool { return r.scopes(admin) == 1 })
+		wait.Until(r.t, "removal of the per-host scopes", func() bool { return r.scopes(admin) == 1 })
 		more()
-	}
-}
-
-// await polls until ok.
-func (r *fixture) await(what string, ok func() bool) {
-	r.t.Helper()
-	deadline := time.NewTimer(30 * time.Second)
-	defer deadline.Stop()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline.C:
-			r.t.Fatalf("timed out waiting for %s", what)
-		case <-tick.C:
-		}
 	}
 }
 

@@ -16,38 +16,32 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/route"
+	"aether.io/aether/test/framework/must"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata/mesh.out.yaml")
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // translate returns the output for testdata/mesh.in.yaml, after the given replacements in its text.
 func translate(t *testing.T, mesh bool, replacements ...string) routing.Delta {
 	t.Helper()
 	data, err := os.ReadFile("testdata/mesh.in.yaml")
-	check(t, err)
+	must.NoError(t, err)
 	var changes []object.Change
 	for document := range strings.SplitSeq(strings.NewReplacer(replacements...).Replace(string(data)), "\n---\n") {
 		var meta metav1.TypeMeta
-		check(t, yaml.Unmarshal([]byte(document), &meta))
+		must.NoError(t, yaml.Unmarshal([]byte(document), &meta))
 		kind, known := routing.Describe(object.Kind(meta.Kind))
 		if !known {
 			kind = routing.PodKind()
 		}
 		o := kind.New()
-		check(t, yaml.UnmarshalStrict([]byte(document), o))
+		must.NoError(t, yaml.UnmarshalStrict([]byte(document), o))
 		changes = append(changes, object.Change{Key: object.Key{Kind: kind.Kind, Namespace: o.GetNamespace(), Name: o.GetName()}, Object: o})
 	}
 	g, err := routing.New(routing.Config{
 		ControllerName: "aether", ReleaseNamespace: "aether-system", Address: "127.0.0.1", TrustFile: "/trust.pem", Mesh: mesh, TrustDomain: "td",
 	})
-	check(t, err)
+	must.NoError(t, err)
 	return g.Apply(changes)
 }
 
@@ -75,9 +69,9 @@ func TestMeshChangesOnlyClustersWithEnrolledEndpoints(t *testing.T) {
 			continue
 		}
 		text, err := protojson.Marshal(r.Any())
-		check(t, err)
+		must.NoError(t, err)
 		text, err = yaml.JSONToYAML(text)
-		check(t, err)
+		must.NoError(t, err)
 		got.WriteString(string(text) + "---\n")
 	}
 	for _, problem := range endpointProblems(with) {
@@ -85,10 +79,10 @@ func TestMeshChangesOnlyClustersWithEnrolledEndpoints(t *testing.T) {
 	}
 	const golden = "testdata/mesh.out.yaml"
 	if *update {
-		check(t, os.WriteFile(golden, []byte(got.String()), 0o600))
+		must.NoError(t, os.WriteFile(golden, []byte(got.String()), 0o600))
 	}
 	want, err := os.ReadFile(golden)
-	check(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff(string(want), got.String()); diff != "" {
 		t.Errorf("%s (-), now (+):\n%s", golden, diff)
 	}

@@ -28,6 +28,7 @@ import (
 	"aether.io/aether/internal/source/crd"
 	"aether.io/aether/internal/source/file/timeout"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -55,7 +56,7 @@ func newRig(t *testing.T) *rig {
 	t.Helper()
 	base := t.TempDir()
 	r := &rig{T: t, dir: filepath.Join(base, "manifests"), state: filepath.Join(base, "state"), now: time.Unix(1_700_000_000, 5).UTC()}
-	r.must(os.Mkdir(r.dir, 0o755))
+	must.NoError(r, os.Mkdir(r.dir, 0o755))
 	return r
 }
 
@@ -63,10 +64,10 @@ func newRig(t *testing.T) *rig {
 func (r *rig) start() *rig {
 	r.Helper()
 	v, err := crds()
-	r.must(err)
+	must.NoError(r, err)
 	now := r.now
 	d, err := NewDirectory(DirectoryConfig{Dir: r.dir, StateDir: r.state, Validator: v, Now: func() time.Time { return now }})
-	r.must(err)
+	must.NoError(r, err)
 	d.disk = r.disk
 	r.source = d
 	r.objects, r.all, r.batches = map[object.Key]object.Object{}, nil, make(chan source.Batch)
@@ -186,33 +187,26 @@ func (r *rig) problems(want ...string) {
 	})
 }
 
-func (r *rig) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
-}
-
 func (r *rig) path(p string) string { return filepath.Join(r.dir, p) }
 
 // write renames a finished file into place.
 func (r *rig) write(p string, docs ...string) {
 	r.Helper()
-	r.must(os.MkdirAll(filepath.Dir(r.path(p)), 0o755))
+	must.NoError(r, os.MkdirAll(filepath.Dir(r.path(p)), 0o755))
 	temp := filepath.Join(filepath.Dir(r.path(p)), ".tmp")
-	r.must(os.WriteFile(temp, []byte(strings.Join(docs, "\n---\n")), 0o644))
-	r.must(os.Rename(temp, r.path(p)))
+	must.NoError(r, os.WriteFile(temp, []byte(strings.Join(docs, "\n---\n")), 0o644))
+	must.NoError(r, os.Rename(temp, r.path(p)))
 }
 
 func (r *rig) remove(p string) {
 	r.Helper()
-	r.must(os.RemoveAll(r.path(p)))
+	must.NoError(r, os.RemoveAll(r.path(p)))
 }
 
 func (r *rig) object(key string) object.Object {
 	r.Helper()
 	k, err := object.ParseKey(key)
-	r.must(err)
+	must.NoError(r, err)
 	o := r.objects[k]
 	if o == nil {
 		r.Fatalf("there is no %s among %v", key, r.keys())
@@ -268,7 +262,7 @@ func TestEditsTakeEffect(t *testing.T) {
 	r.wantValue("c", "1")
 	r.write("a.yaml", configMap("a", "2"))
 	r.want("ConfigMap/default/a", "ConfigMap/default/c", "Secret/shop/s", "Namespace/shop")
-	r.must(os.Rename(r.path("sub"), r.path("other")))
+	must.NoError(r, os.Rename(r.path("sub"), r.path("other")))
 	r.remove("other/deeper")
 	r.want("ConfigMap/default/a", "ConfigMap/default/c")
 	r.remove("a.yaml")
@@ -433,7 +427,7 @@ func TestLastGoodVersionMovesBetweenFiles(t *testing.T) {
 	r.restart()
 	r.wantValue("a", "1")
 	r.stop()
-	r.must(os.Rename(r.path("b.yaml"), r.path("y.yaml"))) // while the source is stopped
+	must.NoError(r, os.Rename(r.path("b.yaml"), r.path("y.yaml"))) // while the source is stopped
 	r.restart()
 	r.wantValue("a", "1")
 	r.restart()
@@ -590,7 +584,7 @@ func TestDeletedFileLeavesNoSavedCopy(t *testing.T) {
 	r.want()
 	r.stop()
 	copies, err := os.ReadDir(filepath.Join(r.state, "last-good"))
-	r.must(err)
+	must.NoError(r, err)
 	if len(copies) != 0 {
 		t.Errorf("copies left: %v", copies)
 	}
@@ -646,8 +640,8 @@ func TestRenamingAFileEmitsNoChange(t *testing.T) {
 	r.start()
 	for _, to := range []string{"z.yaml", "a.yaml"} {
 		from, err := filepath.Glob(r.path("[abz].yaml"))
-		r.must(err)
-		r.must(os.Rename(from[0], r.path(to)))
+		must.NoError(r, err)
+		must.NoError(r, os.Rename(from[0], r.path(to)))
 		r.write("k.yaml", configMap("k", to))
 		r.wantValue("k", to)
 	}
@@ -693,7 +687,7 @@ func TestRootRemovedAndRecreated(t *testing.T) {
 	r.write("a.yaml", configMap("a", "1"))
 	r.write("sub/b.yaml", configMap("b", "1"))
 	r.start()
-	r.must(os.Rename(r.dir, r.dir+"-away"))
+	must.NoError(r, os.Rename(r.dir, r.dir+"-away"))
 	r.problems("Refused directory: ")
 	r.want("ConfigMap/default/a", "ConfigMap/default/b")
 
@@ -709,9 +703,9 @@ func TestRootRemovedAndRecreated(t *testing.T) {
 func TestMissingDirectoryWithoutSavedCopiesIsAnError(t *testing.T) {
 	r := newRig(t)
 	v, err := crds()
-	r.must(err)
+	must.NoError(r, err)
 	d, err := NewDirectory(DirectoryConfig{Dir: r.path("typo"), StateDir: r.state, Validator: v})
-	r.must(err)
+	must.NoError(r, err)
 	err = d.Run(t.Context(), func(context.Context, source.Batch) error { return errors.New("a batch") })
 	if !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Run: %v, want an error that the directory does not exist", err)
@@ -739,7 +733,7 @@ func TestStateDirectoryInsideManifestsIsRejected(t *testing.T) {
 func TestSymlinkToStateDirectoryIsIgnored(t *testing.T) {
 	r := newRig(t)
 	r.write("a.yaml", configMap("a", "1"))
-	r.must(os.Symlink("..", r.path("up")))
+	must.NoError(r, os.Symlink("..", r.path("up")))
 	r.start()
 	r.write("b.yaml", configMap("b", "1"))
 	r.wantValue("b", "1")
@@ -756,9 +750,9 @@ func TestSymlinkToStateDirectoryIsIgnored(t *testing.T) {
 func TestSinkErrorStopsRun(t *testing.T) {
 	r := newRig(t)
 	v, err := crds()
-	r.must(err)
+	must.NoError(r, err)
 	d, err := NewDirectory(DirectoryConfig{Dir: r.dir, StateDir: r.state, Validator: v})
-	r.must(err)
+	must.NoError(r, err)
 	full := errors.New("full")
 	if err := d.Run(t.Context(), func(context.Context, source.Batch) error { return full }); !errors.Is(err, full) {
 		t.Errorf("Run: %v, want the sink's error", err)
@@ -790,7 +784,7 @@ func TestWatermarkNeverDecreases(t *testing.T) {
 	} {
 		before := r.last.Mark
 		r.stop()
-		r.must(harm(filepath.Join(r.state, "source", "position.json")))
+		must.NoError(r, harm(filepath.Join(r.state, "source", "position.json")))
 		r.last.Mark = resource.Watermark{}
 		r.restart()
 		if now := r.last.Mark; now.Epoch <= before.Epoch {
@@ -807,8 +801,8 @@ func TestATornJournalLosesOneRecordOnly(t *testing.T) {
 	r.stop()
 	journal := filepath.Join(r.state, "source", "objects.jsonl")
 	data, err := os.ReadFile(journal)
-	r.must(err)
-	r.must(os.WriteFile(journal, append(data, `{"key":"ConfigMap/def`...), 0o600))
+	must.NoError(r, err)
+	must.NoError(r, os.WriteFile(journal, append(data, `{"key":"ConfigMap/def`...), 0o600))
 	r.restart()
 	r.write("a.yaml", configMap("a", "2"), configMap("b", "1"))
 	r.wantValue("a", "2")
@@ -824,7 +818,7 @@ func TestStateFilesArePrivate(t *testing.T) {
 	r.start()
 	r.stop()
 	found := 0
-	r.must(filepath.WalkDir(r.state, func(p string, e fs.DirEntry, err error) error {
+	must.NoError(r, filepath.WalkDir(r.state, func(p string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

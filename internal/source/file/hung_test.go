@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/file/timeout"
+	"aether.io/aether/test/framework/must"
 )
 
 // mount simulates a file system that hangs on selected paths.
@@ -139,7 +140,7 @@ func TestDeletedStateDirectoryIsRewritten(t *testing.T) {
 	for tries := 0; err != nil && tries < 100; tries++ {
 		err = os.RemoveAll(r.state)
 	}
-	r.must(err)
+	must.NoError(r, err)
 	r.source.Rewrite()
 	r.write("b.yaml", configMap("b", "1"))
 	r.wantValue("b", "1")
@@ -153,8 +154,8 @@ func TestDeletedStateDirectoryIsRewritten(t *testing.T) {
 func TestUnwritableStateDirectoryDoesNotBlockChanges(t *testing.T) {
 	r := newRig(t)
 	copies := filepath.Join(r.state, "last-good")
-	r.must(os.MkdirAll(r.state, 0o700))
-	r.must(os.WriteFile(copies, nil, 0o600)) // every copy fails to be written, as on a full disk
+	must.NoError(r, os.MkdirAll(r.state, 0o700))
+	must.NoError(r, os.WriteFile(copies, nil, 0o600)) // every copy fails to be written, as on a full disk
 	r.write("a.yaml", configMap("a", "1"))
 	r.start()
 	r.wantValue("a", "1")
@@ -165,7 +166,7 @@ func TestUnwritableStateDirectoryDoesNotBlockChanges(t *testing.T) {
 	})
 	r.write("b.yaml", configMap("b", "1"))
 	r.wantValue("b", "1")
-	r.must(os.Remove(copies))
+	must.NoError(r, os.Remove(copies))
 	r.problems()
 	r.write("a.yaml", broken)
 	r.restart()

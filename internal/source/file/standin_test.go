@@ -10,6 +10,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/test/framework/must"
 )
 
 const staffPolicy = `apiVersion: config.aether.io/v1
@@ -125,7 +126,7 @@ func TestPolicyAndRouteOfOneReloadArriveTogether(t *testing.T) {
 
 	r.write(".next/a.yaml", route("admin", "a.test"))
 	r.write(".next/z.yaml", staffPolicy)
-	r.must(os.Rename(r.path(".next"), r.path("shop")))
+	must.NoError(r, os.Rename(r.path(".next"), r.path("shop")))
 	together()
 	r.restart()
 	together()

@@ -25,6 +25,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/test/framework/wait"
 )
 
 // noProxies is an Observer without any proxies.
@@ -131,23 +132,18 @@ func TestWritesSurviveAPIServerFaults(t *testing.T) {
 		}
 		return n
 	}
-	wait := func(want int) {
+	waitForWrites := func(want int) {
 		t.Helper()
-		deadline := time.After(2 * time.Minute)
-		for written() != want {
-			select {
-			case <-deadline:
-				t.Fatalf("%d statuses are written, want %d; %d requests, %d refused, %d failed", written(), want, requests.Load(), refused.Load(), failed.Load())
-			case <-time.After(50 * time.Millisecond):
-			}
-		}
+		wait.Equal(t, "written statuses", want, written, wait.Timeout(2*time.Minute), wait.Dump(func() string {
+			return fmt.Sprintf("%d requests, %d refused, %d failed", requests.Load(), refused.Load(), failed.Load())
+		}))
 	}
-	wait(routes - 1)
+	waitForWrites(routes - 1)
 	if engine.Settled() {
 		t.Error("Settled = true while a write hangs")
 	}
 	close(release)
-	wait(routes)
+	waitForWrites(routes)
 	if refused.Load() == 0 || failed.Load() == 0 {
 		t.Errorf("%d requests were throttled and %d failed, want at least one of each", refused.Load(), failed.Load())
 	}

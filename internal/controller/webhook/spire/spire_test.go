@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"aether.io/aether/internal/controller/webhook/spire"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -74,36 +75,13 @@ func start(t *testing.T) *rig {
 	return r
 }
 
-// await polls until the check returns an empty string.
-func (r *rig) await(is func() string) {
-	r.Helper()
-	deadline := time.NewTimer(20 * time.Second)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		wrong := is()
-		if wrong == "" {
-			return
-		}
-		select {
-		case <-deadline.C:
-			r.Fatalf("%s\nlog:\n%s", wrong, r.log)
-		case <-tick.C:
-		}
-	}
-}
-
 // awaitReason waits until Certificate fails with an error containing words.
 func (r *rig) awaitReason(words string) {
 	r.Helper()
-	r.await(func() string {
+	wait.For(r.T, "the reason is reported", func() error {
 		_, err := r.Certificate()
-		if err != nil && errors.Is(err, spire.ErrNone) && strings.Contains(err.Error(), words) {
-			return ""
-		}
-		return "Certificate error: " + errorText(err) + "; want " + words
-	})
+		return wait.Expect(errors.Is(err, spire.ErrNone) && strings.Contains(err.Error(), words), "got %v, want %s", err, words)
+	}, wait.Dump(r.log.String))
 }
 
 func errorText(err error) string {
@@ -217,12 +195,9 @@ func TestSVIDWithoutServerNameIsNotServed(t *testing.T) {
 
 	// The last good certificate is served until it expires.
 	a.send(ca.svid(t, 4, hour(), []authority{ca}))
-	r.await(func() string {
-		if strings.Count(r.log.String(), "no new webhook certificate") == 2 {
-			return ""
-		}
-		return "the second SVID without the name was not logged"
-	})
+	wait.Until(r.T, "the second SVID without the name is logged", func() bool {
+		return strings.Count(r.log.String(), "no new webhook certificate") == 2
+	}, wait.Dump(r.log.String))
 	if got := r.serial(); got != 3 {
 		t.Errorf("certificate %d", got)
 	}
@@ -245,12 +220,7 @@ func TestReconnectsAfterAgentRestart(t *testing.T) {
 	a.send(ca.svid(t, 1, hour(), []authority{ca}, name))
 	r.awaitChange()
 	stop()
-	r.await(func() string {
-		if strings.Contains(r.log.String(), "no new webhook certificate") {
-			return ""
-		}
-		return "the disconnect was not logged"
-	})
+	wait.Contains(r.T, "no new webhook certificate", r.log.String)
 	if _, err := r.Certificate(); err != nil {
 		t.Errorf("the valid certificate is no longer served: %v", err)
 	}

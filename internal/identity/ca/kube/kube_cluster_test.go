@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/test/cluster/apiserver"
+	"aether.io/aether/test/framework/wait"
 )
 
 const (
@@ -87,22 +88,6 @@ func (r rig) bundle(in string) string {
 	return m.Data[kube.BundleKey]
 }
 
-// eventually polls a condition and fails the test on timeout.
-func (r rig) eventually(what string, is func() bool) {
-	r.Helper()
-	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !is() {
-		select {
-		case <-ctx.Done():
-			r.Fatalf("%s: timed out after %s", what, waitTimeout)
-		case <-tick.C:
-		}
-	}
-}
-
 func TestConcurrentAuthoritiesShareOneSecret(t *testing.T) {
 	r := newRig(t)
 	var all []*ca.Authority
@@ -134,7 +119,7 @@ func TestConcurrentAuthoritiesShareOneSecret(t *testing.T) {
 	if err := r.core.ConfigMaps(namespace).Delete(t.Context(), kube.BundleName, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("a deleted bundle comes back", func() bool { return r.bundle(namespace) == want })
+	wait.Until(r, "a deleted bundle comes back", func() bool { return r.bundle(namespace) == want })
 	m, err := r.core.ConfigMaps(namespace).Get(t.Context(), kube.BundleName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -143,7 +128,7 @@ func TestConcurrentAuthoritiesShareOneSecret(t *testing.T) {
 	if _, err := r.core.ConfigMaps(namespace).Update(t.Context(), m, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("a corrupted bundle is overwritten", func() bool { return r.bundle(namespace) == want })
+	wait.Until(r, "a corrupted bundle is overwritten", func() bool { return r.bundle(namespace) == want })
 
 	// A corrupted Secret is reported, and the last known good CA stays in use.
 	secrets := r.core.Secrets(namespace)
@@ -158,7 +143,7 @@ func TestConcurrentAuthoritiesShareOneSecret(t *testing.T) {
 	if _, err := secrets.Update(t.Context(), s, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually("the corrupted Secret is reported", func() bool { return all[0].Fault() != nil })
+	wait.Until(r, "the corrupted Secret is reported", func() bool { return all[0].Fault() != nil })
 	if got := string(all[0].Roots().PEM()); got != want {
 		t.Error("corrupting the Secret changed the roots")
 	}
@@ -167,7 +152,7 @@ func TestConcurrentAuthoritiesShareOneSecret(t *testing.T) {
 func TestExternalModeNeverCreatesCA(t *testing.T) {
 	r := newRig(t)
 	a := r.authority(true)
-	r.eventually("the missing Secret is reported", func() bool { return errors.Is(a.Fault(), kube.ErrExternal) })
+	wait.Until(r, "the missing Secret is reported", func() bool { return errors.Is(a.Fault(), kube.ErrExternal) })
 	if _, err := r.core.Secrets(namespace).Get(t.Context(), kube.DefaultSecret, metav1.GetOptions{}); err == nil {
 		t.Fatal("a CA Secret was created in external mode")
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/mesh/registrar/kube"
+	"aether.io/aether/test/framework/wait"
 )
 
 // TestBackendContract checks the requirements of registrar.Backend on each backend.
@@ -38,7 +39,7 @@ func checkContract(t *testing.T, start func(*api) *replica) {
 	health := func() string { return fmt.Sprint(first.Check()) }
 
 	t.Log("nothing is published before the first sync, and the first delta has all records")
-	eventually(t, "unable to handle the request", health)
+	wait.Contains(t, "unable to handle the request", health)
 	if past := first.past(); len(past) > 0 {
 		t.Fatalf("published %v", past)
 	}
@@ -47,7 +48,7 @@ func checkContract(t *testing.T, start func(*api) *replica) {
 	if past, names := first.past(), first.names(); past[0] != "[10.1.0.1]" || names != "[10.1.0.1 shop/cart]" {
 		t.Errorf("the deltas were %v, and the records are %s", past, names)
 	}
-	eventually(t, "<nil>", health)
+	wait.Contains(t, "<nil>", health)
 
 	t.Log("changes arrive, and replicas produce the same bytes")
 	a.setEndpoints("10.1.0.1", "10.1.0.2")
@@ -66,12 +67,12 @@ func checkContract(t *testing.T, start func(*api) *replica) {
 
 	t.Log("a replica that loses the API server is unready and keeps its records")
 	a.edit(func() { a.down = true })
-	eventually(t, "all watches are failing", health)
+	wait.Contains(t, "all watches are failing", health)
 	first.await("[10.1.0.1 10.1.0.2]")
 
 	t.Log("a deletion during the outage arrives afterwards")
 	a.add("services", "DELETED", cart(true))
 	a.edit(func() { a.down = false })
-	eventually(t, "[10.1.0.1 10.1.0.2]", first.names)
-	eventually(t, "<nil>", health)
+	wait.Contains(t, "[10.1.0.1 10.1.0.2]", first.names)
+	wait.Contains(t, "<nil>", health)
 }

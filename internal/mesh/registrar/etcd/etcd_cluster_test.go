@@ -19,6 +19,8 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/test/cluster/pki"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // rarelySync leaves changes and failures to the watch.
@@ -27,7 +29,7 @@ func rarelySync(c *Config) { c.Local.SyncInterval = time.Hour }
 // enableAuth creates the users and roles of docs/guides/multi-cluster.md.
 func (r *rig) enableAuth(clusters ...string) {
 	ctx := r.t.Context()
-	check := func(_ any, err error) { r.t.Helper(); r.must(err) }
+	check := func(_ any, err error) { r.t.Helper(); must.NoError(r.t, err) }
 	grant := func(role, prefix string, p clientv3.PermissionType) {
 		check(r.admin.RoleGrantPermission(ctx, role, prefix, clientv3.GetPrefixRangeEnd(prefix), p))
 	}
@@ -150,7 +152,7 @@ func TestLostLeasesAreReplaced(t *testing.T) {
 	west.link.setCut(true)
 	r.revokeLeases()
 	_, err := r.admin.Compact(t.Context(), r.do(clientv3.OpPut("other", "")).Put().Header.GetRevision())
-	r.must(err)
+	must.NoError(r.t, err)
 	west.api.setEndpoints("10.2.0.3")
 	east.link.setCut(false)
 	east.awaitStatus("records are missing from etcd")
@@ -175,13 +177,13 @@ func TestOutageKeepsRemoteEndpoints(t *testing.T) {
 	east.api.setEndpoints("10.1.0.2")
 	east.await("[10.1.0.2 west/10.2.0.1]")
 
-	eventually(t, "10.2.0.1", east.api.saved)
+	wait.Contains(t, "10.2.0.1", east.api.saved)
 	east.stop()
 	east = r.start("east", east.api)
 	east.keeps("west/")
 	east.await("[10.1.0.2 west/10.2.0.1]")
 	east.awaitMetric("aether_registrar_cluster_stale west 1")
-	r.must(east.Check())
+	must.NoError(r.t, east.Check())
 
 	r.Restart()
 	west.await("[10.2.0.1 east/10.1.0.2]")
@@ -193,7 +195,7 @@ func TestRestoreAndWipeKeepRemoteEndpoints(t *testing.T) {
 	east, west := r.pair(rarelySync)
 	backup := filepath.Join(t.TempDir(), "backup")
 	r.Kill()
-	r.must(os.CopyFS(backup, os.DirFS(r.Data)))
+	must.NoError(r.t, os.CopyFS(backup, os.DirFS(r.Data)))
 	r.Restart()
 	west.api.setEndpoints("10.2.0.2")
 	east.await("[10.1.0.1 west/10.2.0.2]")
@@ -202,8 +204,8 @@ func TestRestoreAndWipeKeepRemoteEndpoints(t *testing.T) {
 	for i, want := range []string{"as after a restore", "missing from etcd"} {
 		west.link.setCut(true)
 		r.Kill()
-		if r.must(os.RemoveAll(r.Data)); i == 0 {
-			r.must(os.Rename(backup, r.Data))
+		if must.NoError(r.t, os.RemoveAll(r.Data)); i == 0 {
+			must.NoError(r.t, os.Rename(backup, r.Data))
 		}
 		r.Restart()
 		east.awaitStatus(want)
@@ -231,24 +233,24 @@ func TestDuplicateClusterNameIsReported(t *testing.T) {
 func TestCertificatesAreVerifiedAndReloaded(t *testing.T) {
 	r := newRig(t)
 	foreign, err := pki.Open(t.TempDir())
-	r.must(err)
+	must.NoError(r.t, err)
 	pair, err := foreign.Issue("east", pki.Subject{CommonName: "east"})
-	r.must(err)
+	must.NoError(r.t, err)
 	mounted, valid := TLSFiles{CA: foreign.Pair().CertFile, Cert: pair.CertFile, Key: pair.KeyFile}, r.files("east")
 	east := r.start("east", newAPI(t), func(c *Config) { c.TLS = mounted })
 	east.awaitStatus("certificate signed by unknown authority")
 
 	ca, err := os.ReadFile(valid.CA)
-	r.must(errors.Join(err, os.WriteFile(mounted.CA, ca, 0o600)))
+	must.NoError(r.t, errors.Join(err, os.WriteFile(mounted.CA, ca, 0o600)))
 	stranger, err := dial([]string{r.Endpoint()}, mounted)
-	r.must(err)
+	must.NoError(r.t, err)
 	defer stranger.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	if _, err := stranger.Get(ctx, rootPrefix); err == nil {
 		t.Error("a client certificate of another CA was accepted")
 	}
-	r.must(errors.Join(os.Rename(valid.Cert, mounted.Cert), os.Rename(valid.Key, mounted.Key)))
+	must.NoError(r.t, errors.Join(os.Rename(valid.Cert, mounted.Cert), os.Rename(valid.Key, mounted.Key)))
 	east.awaitStatus("Publisher:true")
 }
 

@@ -28,24 +28,11 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	testetcd "aether.io/aether/test/cluster/etcd"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 const timeout = time.Minute
-
-// eventually waits until the result of get contains want.
-func eventually(t *testing.T, want string, get func() string) {
-	t.Helper()
-	deadline := time.Now().Add(timeout)
-	for range time.Tick(20 * time.Millisecond) {
-		got := get()
-		if strings.Contains(got, want) {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %q; last seen: %s", want, got)
-		}
-	}
-}
 
 // rig is an etcd with an administrator's client.
 type rig struct {
@@ -59,22 +46,15 @@ func newRig(t *testing.T) *rig {
 	r := &rig{t: t, Server: testetcd.Start(t, netip.MustParseAddr("127.0.0.1"))}
 	var err error
 	r.admin, err = dial([]string{r.Endpoint()}, r.files("root"))
-	r.must(err)
+	must.NoError(r.t, err)
 	t.Cleanup(func() { r.admin.Close() })
 	r.awaitEtcd()
 	return r
 }
 
-func (r *rig) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-}
-
 func (r *rig) awaitEtcd() {
 	r.t.Helper()
-	eventually(r.t, "<nil>", func() string {
+	wait.Contains(r.t, "<nil>", func() string {
 		_, err := r.admin.list(r.t.Context(), rootPrefix, func(string, []byte) {})
 		return fmt.Sprint(err)
 	})
@@ -88,7 +68,7 @@ func (r *rig) files(user string) TLSFiles {
 func (r *rig) do(op clientv3.Op) clientv3.OpResponse {
 	r.t.Helper()
 	response, err := r.admin.Do(r.t.Context(), op)
-	r.must(err)
+	must.NoError(r.t, err)
 	return response
 }
 
@@ -96,7 +76,7 @@ func (r *rig) do(op clientv3.Op) clientv3.OpResponse {
 func (r *rig) revokeLeases() {
 	r.t.Helper()
 	all, err := r.admin.Leases(r.t.Context())
-	r.must(err)
+	must.NoError(r.t, err)
 	for _, lease := range all.Leases {
 		r.admin.Revoke(r.t.Context(), lease.ID) // it may have expired
 	}
@@ -139,7 +119,7 @@ func (r *rig) start(cluster string, a *api, edits ...func(*Config)) *replica {
 		edit(&c)
 	}
 	b, err := New(c)
-	r.must(err)
+	must.NoError(r.t, err)
 	p := runBackend(r.t, b, a)
 	p.link, p.metrics = l, c.Local.Registerer.(*prometheus.Registry)
 	return p
@@ -207,7 +187,7 @@ func (p *replica) names() string {
 // await waits until the endpoints of shop/cart are, for example, "[10.1.0.1 west/10.2.0.1]".
 func (p *replica) await(endpoints string) {
 	p.t.Helper()
-	eventually(p.t, endpoints, func() string {
+	wait.Contains(p.t, endpoints, func() string {
 		past := p.past()
 		return strings.Join(past[max(0, len(past)-1):], "")
 	})
@@ -227,13 +207,13 @@ func (p *replica) status() fleet.Registry { return p.backend.(*Backend).Status()
 
 func (p *replica) awaitStatus(text string) {
 	p.t.Helper()
-	eventually(p.t, text, func() string { return fmt.Sprintf("%+v", p.status()) })
+	wait.Contains(p.t, text, func() string { return fmt.Sprintf("%+v", p.status()) })
 }
 
 // awaitMetric waits for a line such as "aether_registrar_cluster_stale west 1".
 func (p *replica) awaitMetric(line string) {
 	p.t.Helper()
-	eventually(p.t, line, func() (text string) {
+	wait.Contains(p.t, line, func() (text string) {
 		families, err := p.metrics.Gather()
 		for _, f := range families {
 			for _, m := range f.GetMetric() {

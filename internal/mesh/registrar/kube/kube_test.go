@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -117,16 +118,10 @@ func expect(t *testing.T, deltas <-chan string, want string) {
 // awaitCheck waits until the error of Check contains text, or until Check succeeds if text is empty.
 func awaitCheck(t *testing.T, b *Backend, text string) {
 	t.Helper()
-	deadline := time.Now().Add(timeout)
-	for range time.Tick(5 * time.Millisecond) {
+	wait.For(t, "the result of Check", func() error {
 		err := b.Check()
-		if err == nil && text == "" || err != nil && text != "" && strings.Contains(err.Error(), text) {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("Check returned %v, want %q", err, text)
-		}
-	}
+		return wait.Expect(err == nil && text == "" || err != nil && text != "" && strings.Contains(err.Error(), text), "got %v, want %q", err, text)
+	})
 }
 
 func TestNothingIsPublishedUntilEveryKindIsListed(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"aether.io/aether/test/framework/must"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -171,19 +173,13 @@ func TestSlowPathGetsLongerTimeout(t *testing.T) {
 func TestRead(t *testing.T) {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(os.WriteFile(at("file"), []byte("text"), 0o600))
-	must(os.Mkdir(at("folder"), 0o700))
-	must(syscall.Mkfifo(at("pipe"), 0o600))
-	must(os.Symlink("file", at("link")))
-	must(os.Symlink("pipe", at("link to a pipe")))
-	must(os.Symlink("/dev/zero", at("link to a device")))
-	must(os.Symlink("nowhere", at("link to nothing")))
+	must.NoError(t, os.WriteFile(at("file"), []byte("text"), 0o600))
+	must.NoError(t, os.Mkdir(at("folder"), 0o700))
+	must.NoError(t, syscall.Mkfifo(at("pipe"), 0o600))
+	must.NoError(t, os.Symlink("file", at("link")))
+	must.NoError(t, os.Symlink("pipe", at("link to a pipe")))
+	must.NoError(t, os.Symlink("/dev/zero", at("link to a device")))
+	must.NoError(t, os.Symlink("nowhere", at("link to nothing")))
 	d := New(Config{})
 	defer d.Close()
 	for name, want := range map[string]string{

@@ -18,6 +18,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
+
+	"aether.io/aether/test/framework/must"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -98,17 +100,10 @@ func (f *consumer) want(content map[string]string) {
 
 func (f *consumer) path(p string) string { return filepath.Join(f.root, p) }
 
-func (f *consumer) must(err error) {
-	f.Helper()
-	if err != nil {
-		f.Fatal(err)
-	}
-}
-
 func (f *consumer) write(p, text string) {
 	f.Helper()
-	f.must(os.MkdirAll(filepath.Dir(f.path(p)), 0o755))
-	f.must(os.WriteFile(f.path(p), []byte(text), 0o644))
+	must.NoError(f, os.MkdirAll(filepath.Dir(f.path(p)), 0o755))
+	must.NoError(f, os.WriteFile(f.path(p), []byte(text), 0o644))
 }
 
 // place renames a finished file into place.
@@ -116,7 +111,7 @@ func (f *consumer) place(p, text string) {
 	f.Helper()
 	temp := filepath.Join(filepath.Dir(p), ".tmp-"+filepath.Base(p))
 	f.write(temp, text)
-	f.must(os.Rename(f.path(temp), f.path(p)))
+	must.NoError(f, os.Rename(f.path(temp), f.path(p)))
 }
 
 func TestFileOperationsAreDetected(t *testing.T) {
@@ -136,19 +131,19 @@ func TestFileOperationsAreDetected(t *testing.T) {
 		"a file removed": func(f *consumer) {
 			f.write("a.yml", "1")
 			f.want(map[string]string{"a.yml": "1"})
-			f.must(os.Remove(f.path("a.yml")))
+			must.NoError(f, os.Remove(f.path("a.yml")))
 			f.want(map[string]string{})
 		},
 		"a file with another name": func(f *consumer) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
-			f.must(os.Rename(f.path("a.yaml"), f.path("b.yaml")))
+			must.NoError(f, os.Rename(f.path("a.yaml"), f.path("b.yaml")))
 			f.want(map[string]string{"b.yaml": "1"})
 		},
 		"a file renamed to another extension": func(f *consumer) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
-			f.must(os.Rename(f.path("a.yaml"), f.path("a.yaml.off")))
+			must.NoError(f, os.Rename(f.path("a.yaml"), f.path("a.yaml.off")))
 			f.want(map[string]string{})
 		},
 		"other files and hidden ones": func(f *consumer) {
@@ -164,7 +159,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.want(map[string]string{"a/b/c.yaml": "1", "a/d.yaml": "2"})
 			f.place("a/b/c.yaml", "3")
 			f.want(map[string]string{"a/b/c.yaml": "3", "a/d.yaml": "2"})
-			f.must(os.RemoveAll(f.path("a")))
+			must.NoError(f, os.RemoveAll(f.path("a")))
 			f.want(map[string]string{})
 			f.write("a/b/c.yaml", "4")
 			f.want(map[string]string{"a/b/c.yaml": "4"})
@@ -172,7 +167,7 @@ func TestFileOperationsAreDetected(t *testing.T) {
 		"a folder with another name": func(f *consumer) {
 			f.write("a/b/c.yaml", "1")
 			f.want(map[string]string{"a/b/c.yaml": "1"})
-			f.must(os.Rename(f.path("a"), f.path("z")))
+			must.NoError(f, os.Rename(f.path("a"), f.path("z")))
 			f.want(map[string]string{"z/b/c.yaml": "1"})
 			f.write("z/b/c.yaml", "2")
 			f.want(map[string]string{"z/b/c.yaml": "2"})
@@ -181,23 +176,23 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.write("a/c.yaml", "1")
 			f.want(map[string]string{"a/c.yaml": "1"})
 			away := filepath.Join(f.TempDir(), "away")
-			f.must(os.Rename(f.path("a"), away))
+			must.NoError(f, os.Rename(f.path("a"), away))
 			f.want(map[string]string{})
-			f.must(os.WriteFile(filepath.Join(away, "d.yaml"), nil, 0o644))
+			must.NoError(f, os.WriteFile(filepath.Join(away, "d.yaml"), nil, 0o644))
 			f.write("z.yaml", "1")
 			f.want(map[string]string{"z.yaml": "1"})
 		},
 		"a hard link": func(f *consumer) {
 			f.write("a.txt", "1")
-			f.must(os.Link(f.path("a.txt"), f.path("a.yaml")))
+			must.NoError(f, os.Link(f.path("a.txt"), f.path("a.yaml")))
 			f.want(map[string]string{"a.yaml": "1"})
 		},
 		"the root removed and recreated": func(f *consumer) {
 			f.write("a/a.yaml", "1")
 			f.want(map[string]string{"a/a.yaml": "1"})
-			f.must(os.Rename(f.root, f.root+"-away"))
+			must.NoError(f, os.Rename(f.root, f.root+"-away"))
 			f.until("the missing root is reported", func() bool { return f.faults[""] != nil })
-			f.must(os.RemoveAll(f.root + "-away"))
+			must.NoError(f, os.RemoveAll(f.root+"-away"))
 			if len(f.content) != 1 {
 				f.Errorf("content %v while the root is away, want it kept", f.content)
 			}
@@ -211,65 +206,65 @@ func TestFileOperationsAreDetected(t *testing.T) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
 			next := f.root + "-next"
-			f.must(os.Mkdir(next, 0o755))
-			f.must(os.WriteFile(filepath.Join(next, "b.yaml"), []byte("2"), 0o644))
-			f.must(os.Rename(f.root, f.root+"-away"))
-			f.must(os.Rename(next, f.root))
+			must.NoError(f, os.Mkdir(next, 0o755))
+			must.NoError(f, os.WriteFile(filepath.Join(next, "b.yaml"), []byte("2"), 0o644))
+			must.NoError(f, os.Rename(f.root, f.root+"-away"))
+			must.NoError(f, os.Rename(next, f.root))
 			f.want(map[string]string{"b.yaml": "2"})
 			f.write("b.yaml", "3")
 			f.want(map[string]string{"b.yaml": "3"})
 		},
 		"a mounted ConfigMap": func(f *consumer) {
 			f.write("..one/a.yaml", "1")
-			f.must(os.Symlink("..one", f.path("..data")))
-			f.must(os.Symlink("..data/a.yaml", f.path("a.yaml")))
+			must.NoError(f, os.Symlink("..one", f.path("..data")))
+			must.NoError(f, os.Symlink("..data/a.yaml", f.path("a.yaml")))
 			f.want(map[string]string{"a.yaml": "1"})
 			f.write("..two/a.yaml", "2")
-			f.must(os.Symlink("..two", f.path("..data_tmp")))
-			f.must(os.Rename(f.path("..data_tmp"), f.path("..data")))
-			f.must(os.RemoveAll(f.path("..one")))
+			must.NoError(f, os.Symlink("..two", f.path("..data_tmp")))
+			must.NoError(f, os.Rename(f.path("..data_tmp"), f.path("..data")))
+			must.NoError(f, os.RemoveAll(f.path("..one")))
 			f.want(map[string]string{"a.yaml": "2"})
 		},
 		"a link to a file elsewhere that is written": func(f *consumer) {
 			target := filepath.Join(f.TempDir(), "target")
-			f.must(os.WriteFile(target, []byte("1"), 0o644))
-			f.must(os.Symlink(target, f.path("a.yaml")))
+			must.NoError(f, os.WriteFile(target, []byte("1"), 0o644))
+			must.NoError(f, os.Symlink(target, f.path("a.yaml")))
 			f.want(map[string]string{"a.yaml": "1"})
-			f.must(os.WriteFile(target, []byte("2"), 0o644))
+			must.NoError(f, os.WriteFile(target, []byte("2"), 0o644))
 			f.want(map[string]string{"a.yaml": "2"})
-			f.must(os.WriteFile(target+"x", []byte("3"), 0o644))
-			f.must(os.Rename(target+"x", target))
+			must.NoError(f, os.WriteFile(target+"x", []byte("3"), 0o644))
+			must.NoError(f, os.Rename(target+"x", target))
 			f.want(map[string]string{"a.yaml": "3"})
-			f.must(os.Remove(f.path("a.yaml")))
+			must.NoError(f, os.Remove(f.path("a.yaml")))
 			f.want(map[string]string{})
 		},
 		"a link to a folder, and to another": func(f *consumer) {
 			one, two := f.TempDir(), f.TempDir()
-			f.must(os.WriteFile(filepath.Join(one, "a.yaml"), []byte("1"), 0o644))
-			f.must(os.WriteFile(filepath.Join(two, "b.yaml"), []byte("2"), 0o644))
-			f.must(os.Symlink(one, f.path("sub")))
+			must.NoError(f, os.WriteFile(filepath.Join(one, "a.yaml"), []byte("1"), 0o644))
+			must.NoError(f, os.WriteFile(filepath.Join(two, "b.yaml"), []byte("2"), 0o644))
+			must.NoError(f, os.Symlink(one, f.path("sub")))
 			f.want(map[string]string{"sub/a.yaml": "1"})
-			f.must(os.WriteFile(filepath.Join(one, "a.yaml"), []byte("3"), 0o644))
+			must.NoError(f, os.WriteFile(filepath.Join(one, "a.yaml"), []byte("3"), 0o644))
 			f.want(map[string]string{"sub/a.yaml": "3"})
-			f.must(os.Symlink(two, f.path(".next")))
-			f.must(os.Rename(f.path(".next"), f.path("sub")))
+			must.NoError(f, os.Symlink(two, f.path(".next")))
+			must.NoError(f, os.Rename(f.path(".next"), f.path("sub")))
 			f.want(map[string]string{"sub/b.yaml": "2"})
-			f.must(os.WriteFile(filepath.Join(two, "b.yaml"), []byte("4"), 0o644))
+			must.NoError(f, os.WriteFile(filepath.Join(two, "b.yaml"), []byte("4"), 0o644))
 			f.want(map[string]string{"sub/b.yaml": "4"})
 		},
 		"a symlink loop": func(f *consumer) {
 			f.write("a/a.yaml", "1")
-			f.must(os.Symlink("..", f.path("a/up")))
+			must.NoError(f, os.Symlink("..", f.path("a/up")))
 			f.write("a/b.yaml", "2")
 			f.want(map[string]string{"a/a.yaml": "1", "a/b.yaml": "2"})
 		},
 		"a folder in the place of a file, and back": func(f *consumer) {
 			f.write("a.yaml", "1")
 			f.want(map[string]string{"a.yaml": "1"})
-			f.must(os.Remove(f.path("a.yaml")))
+			must.NoError(f, os.Remove(f.path("a.yaml")))
 			f.write("a.yaml/b.yaml", "2")
 			f.want(map[string]string{"a.yaml/b.yaml": "2"})
-			f.must(os.RemoveAll(f.path("a.yaml")))
+			must.NoError(f, os.RemoveAll(f.path("a.yaml")))
 			f.write("a.yaml", "3")
 			f.want(map[string]string{"a.yaml": "3"})
 		},
@@ -300,17 +295,17 @@ func TestSymlinkedRootCanBeRetargeted(t *testing.T) {
 	}
 	f := newConsumer(t, filepath.Join(base, "root"))
 	f.want(map[string]string{"one.yaml": "1"})
-	f.must(os.Symlink("two", filepath.Join(base, "next")))
-	f.must(os.Rename(filepath.Join(base, "next"), f.root))
+	must.NoError(f, os.Symlink("two", filepath.Join(base, "next")))
+	must.NoError(f, os.Rename(filepath.Join(base, "next"), f.root))
 	f.want(map[string]string{"two.yaml": "2"})
 }
 
 func TestReadRejectsSpecialFilesWithoutBlocking(t *testing.T) {
 	f := newConsumer(t, t.TempDir())
-	f.must(syscall.Mkfifo(f.path("pipe.yaml"), 0o600))
-	f.must(os.Symlink("nowhere", f.path("link.yaml")))
-	f.must(os.WriteFile(f.path("large.yaml"), nil, 0o600))
-	f.must(os.Truncate(f.path("large.yaml"), MaxFile+1))
+	must.NoError(f, syscall.Mkfifo(f.path("pipe.yaml"), 0o600))
+	must.NoError(f, os.Symlink("nowhere", f.path("link.yaml")))
+	must.NoError(f, os.WriteFile(f.path("large.yaml"), nil, 0o600))
+	must.NoError(f, os.Truncate(f.path("large.yaml"), MaxFile+1))
 	for _, p := range []string{"pipe.yaml", "link.yaml", "large.yaml"} {
 		if _, err := f.tree.Read(p); err == nil || errors.Is(err, ErrGone) {
 			t.Errorf("Read(%s): %v, want a refusal", p, err)
@@ -331,7 +326,7 @@ func TestEditorSaveDoesNotReportDeletion(t *testing.T) {
 	f := newConsumer(t, t.TempDir())
 	f.write("a.yaml", "1")
 	f.want(map[string]string{"a.yaml": "1"})
-	f.must(os.Rename(f.path("a.yaml"), f.path("a.yaml~")))
+	must.NoError(f, os.Rename(f.path("a.yaml"), f.path("a.yaml~")))
 	f.until("the file vanishes", func() bool {
 		if len(f.content) != 1 {
 			t.Fatal("the file is gone at once")
@@ -339,7 +334,7 @@ func TestEditorSaveDoesNotReportDeletion(t *testing.T) {
 		return f.vanished["a.yaml"]
 	})
 	f.write("a.yaml", "2")
-	f.must(os.Remove(f.path("a.yaml~")))
+	must.NoError(f, os.Remove(f.path("a.yaml~")))
 	f.until("the file is read again", func() bool {
 		if len(f.content) != 1 {
 			t.Fatal("the file was gone for a moment")
@@ -374,8 +369,8 @@ func TestLostEventsTriggerRescan(t *testing.T) {
 	f.want(map[string]string{"a.yaml": "1", "b.yaml": "1"})
 
 	// Simulate a kernel queue overflow that drops the following events.
-	f.must(os.Remove(f.path("a.yaml")))
-	f.must(os.WriteFile(f.path("b.yaml"), []byte("2"), 0o644))
+	must.NoError(f, os.Remove(f.path("a.yaml")))
+	must.NoError(f, os.WriteFile(f.path("b.yaml"), []byte("2"), 0o644))
 	f.until("the events are queued", func() bool {
 		f.tree.notifier.mu.Lock()
 		defer f.tree.notifier.mu.Unlock()
@@ -407,10 +402,10 @@ func TestAFolderThatCannotBeReadKeepsItsFiles(t *testing.T) {
 	f := newConsumer(t, t.TempDir())
 	f.write("a/b.yaml", "1")
 	f.want(map[string]string{"a/b.yaml": "1"})
-	f.must(os.Chmod(f.path("a"), 0))
+	must.NoError(f, os.Chmod(f.path("a"), 0))
 	f.write("z.yaml", "1")
 	f.until("the neighbour is seen", func() bool { return f.content["z.yaml"] == "1" })
-	f.must(os.Chmod(f.path("a"), 0o755))
+	must.NoError(f, os.Chmod(f.path("a"), 0o755))
 	f.until("no fault is left", func() bool { return len(f.faults) == 0 })
 	f.want(map[string]string{"a/b.yaml": "1", "z.yaml": "1"})
 }
