@@ -15,7 +15,10 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // protectedRoute is a route and a policy that denies every client of the test.
@@ -29,7 +32,7 @@ spec:
 `
 
 // The controller is replaced under a running proxy, as in a cluster. The connections that were open before
-// keep the released listener, which has no policy filters, but they use the new routes.
+// keep the listener of 0.1.0, which has no policy filters, but they use the new routes.
 func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 	bin := t.TempDir()
 	install := func(from string, programs ...string) {
@@ -39,7 +42,7 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 			}
 		}
 	}
-	install(released(t).bin, "aetherctl", "aether-proxy", "aether-controller")
+	install(released(t, build.FirstRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
 	s := newStandalone(t)
 	// Envoy closes the connections of a replaced listener after the drain time.
 	s.config.Envoy, s.config.Args = os.Getenv("AETHER_ENVOY"), []string{"--drain=10m"}
@@ -47,7 +50,7 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 
 	address := fmt.Sprintf("127.0.0.1:%d", fixture.HTTPPort+s.config.Offset)
 	dial := func() net.Conn {
-		conn := must(net.Dial("tcp", address))(t)
+		conn := must.Get(net.Dial("tcp", address))(t)
 		t.Cleanup(func() { _ = conn.Close() })
 		return conn
 	}
@@ -65,10 +68,10 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 	}
 
 	install(current.bin, "aether-controller")
-	must(in.Signal("controller", syscall.SIGTERM))(t)
+	must.Get(in.Signal("controller", syscall.SIGTERM))(t)
 	s.addRoute(t, in, "after-upgrade")
-	must(in.Write("admin.yaml", protectedRoute))(t)
-	fixture.Await(t, func() error {
+	must.Get(in.Write("admin.yaml", protectedRoute))(t)
+	wait.For(t, "the policy applies", func() error {
 		conn := dial()
 		defer conn.Close()
 		got := status(t, conn, "admin.example.com")
@@ -79,7 +82,7 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 			return fmt.Errorf("a new connection gets %d, want 403", got)
 		}
 		return nil
-	})
+	}, patiently)
 	for host, want := range draining {
 		expect(conns[host], host, want)
 	}
@@ -89,12 +92,12 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 // that the listener runs policies.
 func status(t *testing.T, conn net.Conn, host string) int {
 	t.Helper()
-	must(fmt.Fprintf(conn, "GET / HTTP/1.1\r\nHost: %s\r\n%s: 1\r\n\r\n", host, hcm.PolicyHeader))(t)
+	must.Get(fmt.Fprintf(conn, "GET / HTTP/1.1\r\nHost: %s\r\n%s: 1\r\n\r\n", host, hcm.PolicyHeader))(t)
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	must(io.Copy(io.Discard, resp.Body))(t)
+	must.Get(io.Copy(io.Discard, resp.Body))(t)
 	return resp.StatusCode
 }

@@ -5,6 +5,7 @@ package compat_test
 import (
 	"context"
 	"encoding/json"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -13,9 +14,19 @@ import (
 	"time"
 
 	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/must"
 )
 
-var programs = []string{"aetherctl", "aether-controller", "aether-proxy"}
+// plugin is the only program without flags.
+const plugin = "aether-cni"
+
+func (tr tree) programs(t *testing.T) (programs []string) {
+	t.Helper()
+	for _, dir := range must.Get(os.ReadDir(filepath.Join(tr.root, "cmd")))(t) {
+		programs = append(programs, dir.Name())
+	}
+	return programs
+}
 
 // result is the outcome of a command.
 type result struct {
@@ -39,9 +50,9 @@ func (tr tree) run(t *testing.T, dir, line string, env ...string) result {
 	return result{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
-var flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)( \S+)?  `)
+var flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)( \S+)?  .*?(?:\((default [^()]+)\))?$`)
 
-// commands extracts commands, aliases and flags from the output of --help.
+// commands extracts commands, aliases, flags and the flags' defaults from the output of --help.
 func commands(t *testing.T, tr tree) names {
 	found, dir := names{}, t.TempDir()
 	var visit func(command string)
@@ -58,6 +69,9 @@ func commands(t *testing.T, tr tree) names {
 		}
 		for _, m := range flagLine.FindAllStringSubmatch(section("Flags")+"\n"+section("Global Flags"), -1) {
 			found.addf("%s %s%s", command, m[2], m[3])
+			if m[4] != "" {
+				found.addf("%s %s %s", command, m[2], m[4])
+			}
 			if m[1] != "" {
 				found.addf("%s %s (short %s)", command, m[2], m[1])
 			}
@@ -66,8 +80,16 @@ func commands(t *testing.T, tr tree) names {
 			visit(command + " " + strings.Fields(line)[0])
 		}
 	}
-	for _, program := range programs {
-		visit(program)
+	for _, program := range tr.programs(t) {
+		if program != plugin {
+			visit(program)
+			continue
+		}
+		var reply struct{ SupportedVersions []string }
+		must.NoError(t, json.Unmarshal([]byte(tr.run(t, dir, plugin, "CNI_COMMAND=VERSION").stdout), &reply))
+		for _, version := range reply.SupportedVersions {
+			found.addf("%s supports CNI %s", plugin, version)
+		}
 	}
 	// The help does not list this alias, because "check" without a file is another command.
 	if tr.run(t, dir, "aetherctl check file --help").stdout == tr.run(t, dir, "aetherctl analyze --help").stdout {
@@ -81,7 +103,7 @@ func exitCodes(t *testing.T, tr tree) names {
 	found, dir := names{}, t.TempDir()
 	write(t, filepath.Join(dir, "valid.yaml"), fixture.Route("shop", fixture.ValidMatch))
 	write(t, filepath.Join(dir, "invalid.yaml"), fixture.Route("shop", fixture.InvalidMatch))
-	for _, line := range []string{
+	lines := []string{
 		"aetherctl version",
 		"aetherctl unknown",
 		"aetherctl config unknown",
@@ -105,13 +127,38 @@ func exitCodes(t *testing.T, tr tree) names {
 		"aether-proxy --version",
 		"aether-proxy drain",
 		"aether-proxy drain --drain-socket absent --timeout 1s",
-	} {
+	}
+	if tr.since("0.2.0") {
+		write(t, filepath.Join(dir, "gateway.yaml"), standaloneClass+fixture.Gateway)
+		lines = append(lines,
+			"aetherctl ca unknown",
+			"aetherctl ca status --state-dir absent",
+			"aetherctl check --kubeconfig absent",
+			"aetherctl get workloads --kubeconfig absent",
+			"aetherctl identity list --kubeconfig absent",
+			"aetherctl mesh unknown",
+			"aetherctl mesh clusters --kubeconfig absent",
+			"aetherctl mesh dns --kubeconfig absent",
+			"aetherctl mesh remove --kubeconfig absent",
+			"aetherctl top --once --state-dir absent",
+			"aetherctl trace http://shop.example.com:8080 gateway.yaml valid.yaml",
+			"aetherctl trace http://other.example.com:8080 gateway.yaml valid.yaml",
+			"aetherctl trace http://shop.example.com:8080 absent.yaml",
+			"aether-agent --unknown",
+			"aether-agent --version",
+			"aether-agent cleanup --unknown",
+			"aether-agent drain --drain-socket absent --timeout 1s",
+			"aether-registrar --unknown",
+			"aether-registrar --version",
+		)
+	}
+	for _, line := range lines {
 		found.addf("%s: exit %d", line, tr.run(t, dir, line).code)
 	}
 	return found
 }
 
-var variableName = regexp.MustCompile(`^((AETHER|COXSWAIN|XDG)_[A-Z_]+|GOGC)$`)
+var variableName = regexp.MustCompile(`^((AETHER|COXSWAIN|XDG)_[A-Z_]*[A-Z]|GOGC|POD_NAME)$`)
 
 // environment extracts the environment variables that the source names. It also sets each to an
 // invalid value and records which commands then fail differently, which shows that they read it.

@@ -11,6 +11,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // goAPI extracts the exported names under api/, with their types, from the compiler's export data.
@@ -20,7 +22,7 @@ func goAPI(t *testing.T, tr tree) names {
 	found := names{}
 	for _, p := range tr.goList(t, "-export", "./api/...") {
 		open := func(string) (io.ReadCloser, error) { return os.Open(p.Export) }
-		scope := must(importer.ForCompiler(token.NewFileSet(), "gc", open).Import(p.ImportPath))(t).Scope()
+		scope := must.Get(importer.ForCompiler(token.NewFileSet(), "gc", open).Import(p.ImportPath))(t).Scope()
 		for _, name := range scope.Names() {
 			if token.IsExported(name) {
 				found.addObject(scope.Lookup(name))

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -20,8 +19,9 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // runtimeNames extracts JSON fields, enum values, exit codes and metrics from a running instance.
@@ -37,13 +37,10 @@ func runtimeNames(t *testing.T, tr tree) names {
 	}
 	// Statuses and metrics are updated asynchronously, so wait for the recorded names to appear.
 	var found names
-	fixture.Await(t, func() error {
+	wait.For(t, "the instance exposes the released names", func() error {
 		found = s.observe(t, tr, in)
-		if gone := missing(t, "runtime", found); len(gone) > 0 {
-			return fmt.Errorf("the instance does not expose these released names:\n%s", strings.Join(gone, "\n"))
-		}
-		return nil
-	})
+		return checkReleasedNames(t, "runtime", found)
+	}, patiently)
 	return found
 }
 
@@ -63,18 +60,39 @@ func (s standalone) observe(t *testing.T, tr tree, in *instance.Instance) names 
 	} {
 		command("aetherctl "+name, "--state-dir state")
 	}
+	if tr.since("0.2.0") {
+		command("aetherctl ca status", "--state-dir state")
+	}
+	found.addMeshConfigDefaults(t, tr.run(t, s.dir, "aetherctl config get --effective -o json --state-dir state").stdout)
+	// A release that lacks a page does not respond with JSON.
 	for socket, paths := range map[string][]string{
-		in.State.ControllerSocket(): {"/v1/proxies", "/v1/resources", "/v1/identity", "/v1/status", "/v1/problems", "/v1/config"},
-		in.State.ProxySocket():      {"/readyz", "/v1/resources"},
+		in.State.ControllerSocket(): {"/v1/proxies", "/v1/resources", "/v1/identity", "/v1/status", "/v1/problems", "/v1/config", "/v1/ca", "/v1/denials", "/v1/replicas"},
+		in.State.ProxySocket():      {"/readyz", "/v1/resources", "/v1/traffic"},
 	} {
 		for _, path := range paths {
 			found.addJSON(filepath.Base(socket)+" "+path+": ", get(t, socket, path))
 		}
 		found.addMetrics(t, filepath.Base(socket)+" /metrics: ", get(t, socket, "/metrics"))
 	}
-	line, _, _ := bytes.Cut(must(os.ReadFile(filepath.Join(s.config.StateDir, "logs/access.log")))(t), []byte("\n"))
+	line, _, _ := bytes.Cut(must.Get(os.ReadFile(filepath.Join(s.config.StateDir, "logs/access.log")))(t), []byte("\n"))
 	found.addJSON("access.log: ", line)
 	return found
+}
+
+// addMeshConfigDefaults adds the fields that no MeshConfig sets, from the output of "aetherctl config get".
+// Their defaults are not in the CRD.
+func (n names) addMeshConfigDefaults(t *testing.T, output string) {
+	t.Helper()
+	var fields []struct {
+		Field, From string
+		Value       json.RawMessage
+	}
+	must.NoError(t, json.Unmarshal([]byte(output), &fields))
+	for _, f := range fields {
+		if !strings.HasSuffix(f.From, "/default") {
+			n.addf("MeshConfig %s default %s", f.Field, bytes.Join(bytes.Fields(f.Value), nil))
+		}
+	}
 }
 
 func get(t *testing.T, socket, path string) []byte {
@@ -85,9 +103,9 @@ func get(t *testing.T, socket, path string) []byte {
 			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 		},
 	}}
-	resp := must(client.Get("http://aether" + path))(t)
+	resp := must.Get(client.Get("http://aether" + path))(t)
 	defer resp.Body.Close()
-	return must(io.ReadAll(resp.Body))(t)
+	return must.Get(io.ReadAll(resp.Body))(t)
 }
 
 var (
@@ -118,7 +136,7 @@ func (n names) addJSON(path string, document json.RawMessage) {
 func (n names) addMetrics(t *testing.T, prefix string, page []byte) {
 	t.Helper()
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	for name, family := range must(parser.TextToMetricFamilies(bytes.NewReader(page)))(t) {
+	for name, family := range must.Get(parser.TextToMetricFamilies(bytes.NewReader(page)))(t) {
 		if !metricName.MatchString(name) {
 			continue
 		}
@@ -126,7 +144,8 @@ func (n names) addMetrics(t *testing.T, prefix string, page []byte) {
 		for _, metric := range family.GetMetric() {
 			for _, label := range metric.GetLabel() {
 				n.addf("%s%s{%s}", prefix, name, label.GetName())
-				if enumField.MatchString("." + label.GetName()) {
+				// Whether a status write ever finds nothing to change depends on timing.
+				if enumField.MatchString("."+label.GetName()) && label.GetValue() != "unchanged" {
 					n.addf("%s%s{%s=%q}", prefix, name, label.GetName(), label.GetValue())
 				}
 			}

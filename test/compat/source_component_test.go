@@ -12,10 +12,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // Some names appear at run time only on a cluster or after a rare failure. This file extracts them
@@ -33,7 +37,7 @@ func (tr tree) goList(t *testing.T, args ...string) (packages []goPackage) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-json=ImportPath,Dir,Export,GoFiles"}, args...)...)
 	cmd.Dir, cmd.Stderr = tr.root, t.Output()
-	for decoder := json.NewDecoder(bytes.NewReader(must(cmd.Output())(t))); decoder.More(); {
+	for decoder := json.NewDecoder(bytes.NewReader(must.Get(cmd.Output())(t))); decoder.More(); {
 		var p goPackage
 		if err := decoder.Decode(&p); err != nil {
 			t.Fatal(err)
@@ -45,14 +49,26 @@ func (tr tree) goList(t *testing.T, args ...string) (packages []goPackage) {
 	return packages
 }
 
+// parsed holds the result of sources for each root, because most extractors need it.
+var parsed = struct {
+	sync.Mutex
+	files map[string][]*ast.File
+}{files: map[string][]*ast.File{}}
+
 // sources parses the files of this module that are compiled into the binaries.
-func (tr tree) sources(t *testing.T) (files []ast.Node) {
+func (tr tree) sources(t *testing.T) (files []*ast.File) {
 	t.Helper()
+	parsed.Lock()
+	defer parsed.Unlock()
+	if files, ok := parsed.files[tr.root]; ok {
+		return files
+	}
 	for _, p := range tr.goList(t, "-deps", "./cmd/...") {
 		for _, name := range p.GoFiles {
-			files = append(files, must(parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution))(t))
+			files = append(files, must.Get(parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution))(t))
 		}
 	}
+	parsed.files[tr.root] = files
 	return files
 }
 
@@ -64,7 +80,7 @@ func stringValue(node ast.Node) (value string) {
 	return value
 }
 
-func stringLiterals(roots ...ast.Node) names {
+func stringLiterals[N ast.Node](roots ...N) names {
 	found := names{}
 	for _, root := range roots {
 		for node := range ast.Preorder(root) {
@@ -141,16 +157,52 @@ func helperArguments(file ast.Node) (arguments []string) {
 	return arguments
 }
 
-var goldenOutput = regexp.MustCompile(`^(analyze|explain|status|(config|get|standalone)-\w+)\.json$`)
+var promisedConstant = regexp.MustCompile(`^(discovery\.WireVersion|(authpolicy|trafficpolicy|httprule)\.default[A-Z]\w*)$`)
+
+// constants extracts the wire version, and the defaults of policy and route fields that are not in a schema.
+func constants(t *testing.T, tr tree) names {
+	found := names{}
+	for _, file := range tr.sources(t) {
+		for node := range ast.Preorder(file) {
+			if spec, ok := node.(*ast.ValueSpec); ok && len(spec.Values) == 1 {
+				name := file.Name.Name + "." + spec.Names[0].Name
+				if literal, ok := spec.Values[0].(*ast.BasicLit); ok && promisedConstant.MatchString(name) {
+					found.addf("%s = %s", spec.Names[0].Name, literal.Value)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// jsonFields extracts the names in JSON struct tags. They include the fields of pages and files that only
+// a cluster has, such as the agent's sandbox files and the CNI plugin's entry.
+func jsonFields(t *testing.T, tr tree) names {
+	found := names{}
+	for _, file := range tr.sources(t) {
+		for node := range ast.Preorder(file) {
+			if field, ok := node.(*ast.Field); ok && field.Tag != nil {
+				name, _, _ := strings.Cut(reflect.StructTag(stringValue(field.Tag)).Get("json"), ",")
+				found[name] = true
+			}
+		}
+	}
+	for _, name := range []string{"", "-", "continue"} { // the last is a field of Kubernetes lists
+		delete(found, name)
+	}
+	return found
+}
+
+var goldenOutput = regexp.MustCompile(`^(analyze|check|explain|status|top|trace|(ca|config|get|identity|mesh|standalone)-\w+)\.json$`)
 
 // jsonOutput extracts fields from the golden files of aetherctl's own tests, which set every
 // optional field of its JSON output.
 func jsonOutput(t *testing.T, tr tree) names {
 	found := names{}
 	for _, p := range tr.goList(t, "-deps", "./cmd/aetherctl") {
-		for _, file := range must(filepath.Glob(filepath.Join(p.Dir, "testdata", "*.json")))(t) {
+		for _, file := range must.Get(filepath.Glob(filepath.Join(p.Dir, "testdata", "*.json")))(t) {
 			if name := filepath.Base(file); goldenOutput.MatchString(name) {
-				found.addJSON(name+" ", must(os.ReadFile(file))(t))
+				found.addJSON(name+" ", must.Get(os.ReadFile(file))(t))
 			}
 		}
 	}

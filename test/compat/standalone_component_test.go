@@ -8,18 +8,26 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
-const standaloneObjects = `
+// patiently is the timeout of each wait. Several instances start at once.
+var patiently = wait.Timeout(2 * time.Minute)
+
+const standaloneClass = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
 metadata: {name: coxswain}
 spec: {controllerName: config.aether.io/gateway-controller}
----
+`
+
+const standaloneObjects = standaloneClass + `---
 apiVersion: v1
 kind: Service
 metadata: {name: shop}
@@ -44,7 +52,7 @@ spec: {proxy: {accessLogsEnabled: true, accessLogSuccessSampleRate: %d}}
 // routes are the HTTPRoutes of a standalone instance, named for their state after degrade.
 var routes = []string{"healthy", "invalid", "quarantined"}
 
-// standalone is a manifest directory and a state directory that either revision can serve.
+// standalone is a manifest directory and a state directory that any version can serve.
 type standalone struct {
 	dir         string // parent of manifests/ and state/
 	config      instance.Config
@@ -53,13 +61,13 @@ type standalone struct {
 
 func newStandalone(t *testing.T) standalone {
 	t.Helper()
-	backend := must(instance.StartBackend("shop", 0))(t)
+	backend := must.Get(instance.StartBackend("shop", 0))(t)
 	t.Cleanup(backend.Close)
 	dir := t.TempDir()
 	s := standalone{dir: dir, certificate: fixture.NewCertificate(t), config: instance.Config{
 		Envoy: fixture.StrictEnvoy(t, os.Getenv("AETHER_ENVOY")), Args: []string{"--drain=0"},
 		Dir: filepath.Join(dir, "manifests"), StateDir: filepath.Join(dir, "state"),
-		Offset: must(freeport.Offset(fixture.HTTPPort, fixture.HTTPSPort))(t),
+		Offset: must.Get(freeport.Offset(fixture.HTTPPort, fixture.HTTPSPort))(t),
 	}}
 	write(t, filepath.Join(s.config.Dir, "gateway.yaml"), fmt.Sprintf(standaloneObjects, backend.Port)+fixture.Gateway)
 	write(t, filepath.Join(s.config.Dir, "secret.yaml"), s.certificate.Secret)
@@ -74,7 +82,7 @@ func newStandalone(t *testing.T) standalone {
 func (s standalone) start(t *testing.T, bin string) *instance.Instance {
 	t.Helper()
 	s.config.Aetherctl = filepath.Join(bin, "aetherctl")
-	in := must(instance.Start(t.Context(), s.config))(t)
+	in := must.Get(instance.Start(t.Context(), s.config))(t)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(in.Dump())
@@ -94,19 +102,21 @@ func stop(t *testing.T, in *instance.Instance) {
 
 func (s standalone) awaitRoutes(t *testing.T, routes ...string) {
 	t.Helper()
-	fixture.Await(t, func() error { return s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, routes...) })
+	wait.For(t, "the routes respond", func() error {
+		return s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, routes...)
+	}, patiently)
 }
 
 // awaitState waits until a file in the state directory contains text.
 func (s standalone) awaitState(t *testing.T, name, text string) {
 	t.Helper()
-	fixture.Await(t, func() error {
+	wait.For(t, "the state directory", func() error {
 		content, err := os.ReadFile(filepath.Join(s.config.StateDir, name))
 		if err == nil && !strings.Contains(string(content), text) {
 			return fmt.Errorf("%s does not contain %q:\n%s", name, text, content)
 		}
 		return err
-	})
+	}, patiently)
 }
 
 // degrade breaks the Secret and two routes. Their working versions then exist only in the state
@@ -114,9 +124,9 @@ func (s standalone) awaitState(t *testing.T, name, text string) {
 func (s standalone) degrade(t *testing.T, in *instance.Instance) {
 	t.Helper()
 	s.awaitState(t, "status/meshconfig/aether-system/default.yaml", "applied: 1")
-	must(in.Write("secret.yaml", s.certificate.BrokenSecret))(t)
-	must(in.Write("invalid.yaml", fixture.Route("invalid", fixture.InvalidMatch)))(t)
-	must(in.Write("quarantined.yaml", fixture.Route("quarantined", fixture.RejectedMatch)))(t)
+	must.Get(in.Write("secret.yaml", s.certificate.BrokenSecret))(t)
+	must.Get(in.Write("invalid.yaml", fixture.Route("invalid", fixture.InvalidMatch)))(t)
+	must.Get(in.Write("quarantined.yaml", fixture.Route("quarantined", fixture.RejectedMatch)))(t)
 	s.awaitState(t, "convictions.json", `"instead"`)
 	s.awaitState(t, "status/httproute/default/quarantined.yaml", "RefusedByProxy")
 	s.addRoute(t, in, "after-degrade")
@@ -126,6 +136,6 @@ func (s standalone) degrade(t *testing.T, in *instance.Instance) {
 // current configuration.
 func (s standalone) addRoute(t *testing.T, in *instance.Instance, name string) {
 	t.Helper()
-	must(in.Write(name+".yaml", fixture.Route(name, fixture.ValidMatch)))(t)
+	must.Get(in.Write(name+".yaml", fixture.Route(name, fixture.ValidMatch)))(t)
 	s.awaitRoutes(t, name)
 }

@@ -1,10 +1,11 @@
 //go:build component
 
-// Package compat_test checks that this tree keeps the public names of the released revision and
-// opens the state that it stored. See README.md.
+// Package compat_test checks that this tree keeps the public names of every release and opens the
+// state that it stored. See README.md.
 package compat_test
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -18,12 +19,16 @@ import (
 
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
 )
 
-var record = flag.Bool("record", false, "rewrite testdata from the released revision")
+var record = flag.Bool("record", false, "rewrite testdata from the releases")
 
 // tree is a source tree and the binaries built from it.
-type tree struct{ root, bin string }
+type tree struct {
+	root, bin string
+	version   string // empty for the tree under test
+}
 
 // current is the tree under test.
 var current = tree{root: "../.."}
@@ -35,20 +40,28 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-func released(t *testing.T) tree {
+func released(t *testing.T, r build.Release) tree {
 	t.Helper()
-	dir := must(build.Revision(t.Context(), current.root, build.FirstRelease().Version, t.Output()))(t)
-	return tree{root: dir, bin: filepath.Join(dir, "bin")}
+	dir := must.Get(build.Revision(t.Context(), current.root, r.Version, t.Output()))(t)
+	return tree{root: dir, bin: filepath.Join(dir, "bin"), version: r.Version}
 }
 
-// must returns a function that yields value, or fails the test if err is not nil.
-func must[T any](value T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return value
+// since reports whether the tree is the given release or a later version.
+func (tr tree) since(version string) bool {
+	index := func(version string) int {
+		return slices.IndexFunc(build.Releases(), func(r build.Release) bool { return r.Version == version })
+	}
+	return tr.version == "" || index(tr.version) >= index(version)
+}
+
+// forEachRelease runs a parallel subtest for each release.
+func forEachRelease(t *testing.T, test func(*testing.T, tree)) {
+	t.Parallel()
+	for _, r := range build.Releases() {
+		t.Run(r.Version, func(t *testing.T) {
+			t.Parallel()
+			test(t, released(t, r))
+		})
 	}
 }
 
@@ -67,33 +80,54 @@ var extractors = map[string]func(*testing.T, tree) names{
 	"analysis-codes": analysisCodes,
 	"helm-values":    helmValues,
 	"crds":           crdFields,
+	"labels":         labels,
 	"go-api":         goAPI,
+	"constants":      constants,
 	"json-output":    jsonOutput,
+	"json-fields":    jsonFields,
 	"reasons":        reasons,
 	"metrics":        metricNames,
 	"runtime":        runtimeNames,
 }
 
-func recordPath(category string) string {
-	return filepath.Join("testdata", build.FirstRelease().Commit[:7], category+".txt")
+// changedDefaults are the recorded defaults that a later release changed, with an upgrade note.
+var changedDefaults = map[string][]string{
+	"0.1.0": {"values.controller.replicas default 1", "values.proxy.envoy.concurrency default 0"},
 }
 
-// missing returns the recorded names of a category that are not in have.
-func missing(t *testing.T, category string, have names) []string {
+func recordPath(r build.Release, category string) string {
+	return filepath.Join("testdata", r.Version, category+".txt")
+}
+
+// missing returns the names of a category that a release has and that are not in have.
+func missing(t *testing.T, r build.Release, category string, have names) []string {
 	t.Helper()
-	recorded := strings.Split(strings.TrimSpace(string(must(os.ReadFile(recordPath(category)))(t))), "\n")
-	return slices.DeleteFunc(recorded, func(name string) bool { return have[name] })
+	recorded := strings.Split(strings.TrimSpace(string(must.Get(os.ReadFile(recordPath(r, category)))(t))), "\n")
+	return slices.DeleteFunc(recorded, func(name string) bool { return have[name] || slices.Contains(changedDefaults[r.Version], name) })
+}
+
+// checkReleasedNames returns an error that lists the names of all releases that are not in have.
+func checkReleasedNames(t *testing.T, category string, have names) (err error) {
+	t.Helper()
+	for _, r := range build.Releases() {
+		if gone := missing(t, r, category, have); len(gone) > 0 {
+			err = errors.Join(err, fmt.Errorf("these names in %s were removed or changed; restore them:\n%s", recordPath(r, category), strings.Join(gone, "\n")))
+		}
+	}
+	return err
 }
 
 func TestReleasedNamesStillExist(t *testing.T) {
+	t.Parallel()
 	for category, extract := range extractors {
 		t.Run(category, func(t *testing.T) {
+			t.Parallel()
 			if *record {
-				write(t, recordPath(category), strings.Join(slices.Sorted(maps.Keys(extract(t, released(t)))), "\n")+"\n")
-				return
-			}
-			if gone := missing(t, category, extract(t, current)); len(gone) > 0 {
-				t.Errorf("these names in %s were removed or changed; restore them:\n%s", recordPath(category), strings.Join(gone, "\n"))
+				for _, r := range build.Releases() {
+					write(t, recordPath(r, category), strings.Join(slices.Sorted(maps.Keys(extract(t, released(t, r)))), "\n")+"\n")
+				}
+			} else if err := checkReleasedNames(t, category, extract(t, current)); err != nil {
+				t.Error(err)
 			}
 		})
 	}
@@ -101,23 +135,30 @@ func TestReleasedNamesStillExist(t *testing.T) {
 
 func TestRenamedNamesAreDetected(t *testing.T) {
 	changed := tree{root: t.TempDir(), bin: t.TempDir()}
-	rename := strings.NewReplacer(`"imagePullSecrets"`, `"pullSecrets"`, "drainSeconds:", "drain:")
-	for _, file := range append(crdFiles(t, current), filepath.Join(current.root, valuesSchema)) {
-		write(t, filepath.Join(changed.root, must(filepath.Rel(current.root, file))(t)), rename.Replace(string(must(os.ReadFile(file))(t))))
+	rename := strings.NewReplacer(`"imagePullSecrets"`, `"pullSecrets"`, "drainSeconds: 120", "drainSeconds: 12",
+		"drainSeconds:\n", "drain:\n", "default: Gateway\n", "default: Service\n")
+	for _, file := range append(crdFiles(t, current), filepath.Join(current.root, alertsFile),
+		filepath.Join(current.root, valuesSchema), filepath.Join(current.root, valuesFile)) {
+		write(t, filepath.Join(changed.root, must.Get(filepath.Rel(current.root, file))(t)), rename.Replace(string(must.Get(os.ReadFile(file))(t))))
 	}
-	for _, program := range programs {
+	for _, program := range current.programs(t) {
 		path := filepath.Join(changed.bin, program)
 		write(t, path, fmt.Sprintf("#!/bin/sh\n%q \"$@\" | sed s/--effective/--resolved/\n", filepath.Join(current.bin, program)))
-		if err := os.Chmod(path, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Chmod(path, 0o700))
+		must.NoError(t, os.MkdirAll(filepath.Join(changed.root, "cmd", program), 0o700))
 	}
 	for category, want := range map[string][]string{
-		"commands":    {"aetherctl config get --effective"},
-		"crds":        {"GatewayParameters/v1.spec.drainSeconds integer"},
-		"helm-values": {"values.imagePullSecrets array", "values.imagePullSecrets[] object", "values.imagePullSecrets[].name string"},
+		"commands": {"aetherctl config get --effective"},
+		"crds": {
+			`AuthPolicy/v1.status.ancestors[].ancestorRef.kind default "Gateway"`, "GatewayParameters/v1.spec.drainSeconds integer",
+			`TrafficPolicy/v1.status.ancestors[].ancestorRef.kind default "Gateway"`,
+		},
+		"helm-values": {
+			"values.imagePullSecrets array", "values.imagePullSecrets[] object", "values.imagePullSecrets[].name string",
+			"values.mesh.agent.drainSeconds default 120",
+		},
 	} {
-		if diff := cmp.Diff(want, missing(t, category, extractors[category](t, changed))); diff != "" {
+		if diff := cmp.Diff(want, missing(t, build.LatestRelease(), category, extractors[category](t, changed))); diff != "" {
 			t.Errorf("missing %s (-want +got):\n%s", category, diff)
 		}
 	}

@@ -12,25 +12,33 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/must"
 )
 
-// releasedState returns a stopped, degraded instance whose state the released revision wrote.
-func releasedState(t *testing.T) standalone {
+// releasedState returns a stopped, degraded instance whose state a release wrote. If the release can rotate
+// its CA, it has done so.
+func releasedState(t *testing.T, from tree) standalone {
 	t.Helper()
-	bin := released(t).bin
 	s := newStandalone(t)
-	in := s.start(t, bin)
+	in := s.start(t, from.bin)
 	s.degrade(t, in)
+	if from.since("0.2.0") {
+		if r := from.run(t, s.dir, "aetherctl ca rotate --wait --state-dir state"); r.code != 0 {
+			t.Fatalf("aetherctl ca rotate: %+v", r)
+		}
+	}
 	stop(t, in)
 	return s
 }
 
-func TestStandaloneUpgradeKeepsState(t *testing.T) {
-	s := releasedState(t)
+func TestStandaloneUpgradeKeepsState(t *testing.T) { forEachRelease(t, testUpgradeKeepsState) }
+
+func testUpgradeKeepsState(t *testing.T, from tree) {
+	s := releasedState(t, from)
 	stored := func() map[string]string {
 		files := map[string]string{}
 		for _, name := range []string{"ca/tls.crt", "ca/tls.key", "trust-bundle/ca.crt", "convictions.json"} {
-			files[name] = string(must(os.ReadFile(filepath.Join(s.config.StateDir, name)))(t))
+			files[name] = string(must.Get(os.ReadFile(filepath.Join(s.config.StateDir, name)))(t))
 		}
 		return files
 	}
@@ -50,12 +58,14 @@ func TestStandaloneUpgradeKeepsState(t *testing.T) {
 		t.Errorf("the upgrade changed stored state (-before +after):\n%s", diff)
 	}
 
-	must(in.Write("quarantined.yaml", fixture.Route("quarantined", fixture.ValidMatch)))(t)
+	must.Get(in.Write("quarantined.yaml", fixture.Route("quarantined", fixture.ValidMatch)))(t)
 	s.awaitState(t, "status/httproute/default/quarantined.yaml", "reason: Programmed")
 }
 
-func TestProxyServesReleasedLastGoodStore(t *testing.T) {
-	s := releasedState(t)
+func TestProxyServesReleasedLastGoodStore(t *testing.T) { forEachRelease(t, testProxyServesStore) }
+
+func testProxyServesStore(t *testing.T, from tree) {
+	s := releasedState(t, from)
 	// With a controller that never responds, the store is the proxy's only source of configuration.
 	bin := t.TempDir()
 	if out, err := exec.Command("cp", filepath.Join(current.bin, "aetherctl"), filepath.Join(current.bin, "aether-proxy"), bin).CombinedOutput(); err != nil {

@@ -11,8 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/test/cluster"
+	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/network"
 	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/must"
 )
 
 const familyGateway = `---
@@ -30,12 +33,12 @@ spec:
   listeners: [{name: http, port: 80, protocol: HTTP}]
 `
 
-// The released revision listens only on IPv4. After an upgrade with default values, shared and
+// Version 0.1.0 listens only on IPv4. After an upgrade with default values, shared and
 // dedicated proxies serve every family of the cluster.
 func TestLongUpgradeEnablesIPv6(t *testing.T) {
 	for name, families := range map[string][]network.Family{"dual": {network.IPv4, network.IPv6}, "ipv6": {network.IPv6}} {
 		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, families...)
+			c := newCluster(t, build.FirstRelease(), cluster.Config{Nodes: 1, Families: families})
 			c.install(c.released)
 			nodePorts := map[string]string{"Shared": "30080", "Dedicated": "30081"}
 			for mode := range nodePorts {
@@ -62,11 +65,6 @@ func TestLongUpgradeEnablesIPv6(t *testing.T) {
 	}
 }
 
-func (c testCluster) awaitProgrammed(namespace string) {
-	c.t.Helper()
-	c.kubectl("wait", "--namespace="+namespace, "--for=condition=Programmed", "gateway/web", "--timeout=3m")
-}
-
 func (c testCluster) checkMetricsAndWebhook() {
 	c.t.Helper()
 	for _, component := range []string{"controller", "shared-proxy"} {
@@ -76,7 +74,7 @@ func (c testCluster) checkMetricsAndWebhook() {
 	}
 	// The CRD schema does not check this spelling of the field, so only the webhook rejects it.
 	const invalid = "apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default}\nspec: {proxy: {trace_sample_rate: 7}}"
-	fixture.Await(c.t, func() error {
+	c.await("the webhook rejects an invalid object", func() error {
 		_, err := c.current.Cluster.Kubectl(c.t.Context(), invalid, "create", "--dry-run=server", "--namespace=shared", "-f", "-")
 		if !strings.Contains(fmt.Sprint(err), "spec.proxy.traceSampleRate: must be") {
 			return fmt.Errorf("the webhook did not reject an invalid object: %w", err)
@@ -90,10 +88,10 @@ func (c testCluster) checkMetricsAndWebhook() {
 func (c testCluster) awaitBody(ip, port, path, text string) {
 	c.t.Helper()
 	req, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, "http://"+net.JoinHostPort(ip, port)+path, http.NoBody)
-	check(c.t, err)
+	must.NoError(c.t, err)
 	req.Host = "shop.example.com"
 	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	fixture.Await(c.t, func() error {
+	c.await("a response", func() error {
 		resp, err := client.Do(req)
 		if err != nil {
 			return err

@@ -1,0 +1,61 @@
+//go:build component
+
+package compat_test
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"aether.io/aether/test/framework/must"
+)
+
+var (
+	qualifiedName = regexp.MustCompile(`^((config\.)?aether\.io|app\.kubernetes\.io|gateway\.networking\.k8s\.io)/[\w.-]+$`)
+	// perRelease matches the labels and annotations whose value depends on the version or on the Helm values.
+	perRelease = regexp.MustCompile(`^(app\.kubernetes\.io/version|helm\.sh/chart|checksum/.*)$`)
+)
+
+// labels extracts the keys of labels, annotations and pod conditions from the source. From the chart's golden
+// files, it extracts the labels and annotations of each object and its pods.
+func labels(t *testing.T, tr tree) names {
+	found := stringLiterals(tr.sources(t)...)
+	maps.DeleteFunc(found, func(name string, _ bool) bool { return !qualifiedName.MatchString(name) })
+	goldens := []string{"test/chart/testdata/default.golden.yaml"}
+	if tr.since("0.2.0") {
+		goldens = []string{"test/e2e/chart/testdata/default.golden.yaml", "test/e2e/chart/testdata/mesh.golden.yaml"}
+	}
+	for _, golden := range goldens {
+		for document := range strings.SplitSeq(string(must.Get(os.ReadFile(filepath.Join(tr.root, golden)))(t)), "\n---\n") {
+			var object struct {
+				Kind     string
+				Metadata metav1.ObjectMeta
+				Spec     struct {
+					Template struct{ Metadata metav1.ObjectMeta }
+				}
+			}
+			must.NoError(t, yaml.Unmarshal([]byte(document), &object))
+			name := object.Kind + "/" + object.Metadata.Name
+			found.addMetadata(name, object.Metadata)
+			found.addMetadata(name+" pod", object.Spec.Template.Metadata)
+		}
+	}
+	return found
+}
+
+func (n names) addMetadata(object string, meta metav1.ObjectMeta) {
+	for kind, entries := range map[string]map[string]string{"label": meta.Labels, "annotation": meta.Annotations} {
+		for key, value := range entries {
+			if perRelease.MatchString(key) {
+				value = "*"
+			}
+			n.addf("%s %s %s=%s", object, kind, key, value)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+//go:build cluster
+
+package upgrade_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"aether.io/aether/test/framework/traffic"
+	"aether.io/aether/test/framework/wait"
+)
+
+const requestTimeout = 15 * time.Second
+
+// requestKinds are the clients that send plain HTTP requests.
+var requestKinds = []traffic.Kind{traffic.KeepAlive, traffic.Fresh, traffic.HTTP2}
+
+// flows are running clients whose requests must all succeed, by name.
+type flows map[string]*traffic.Flow
+
+// finish waits for the requests in flight, and fails the test if any request was lost.
+func (c testCluster) finish(all flows) {
+	c.t.Helper()
+	var finishing sync.WaitGroup
+	for _, flow := range all {
+		finishing.Go(flow.Finish)
+	}
+	finishing.Wait()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		c.t.Logf("%s: %d requests lost", name, all[name].Losses())
+		all[name].Stop(c.t)
+	}
+}
+
+// A denial makes one attempt that must be denied. It returns an error for any other outcome.
+type denial func(context.Context) error
+
+// respondsWith sends a request on a new connection and another on a connection that stays open, because
+// only open connections use a draining proxy.
+func (c testCluster) respondsWith(status int, dial traffic.Dial, address, host string) denial {
+	fresh, reused := &http.Transport{DialContext: dial, DisableKeepAlives: true}, &http.Transport{DialContext: dial}
+	c.t.Cleanup(reused.CloseIdleConnections)
+	send := func(ctx context.Context, transport *http.Transport) error {
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/", http.NoBody)
+		if err != nil {
+			return err
+		}
+		req.Host = host
+		resp, err := transport.RoundTrip(req)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		body, err := io.ReadAll(resp.Body)
+		return errors.Join(err, wait.Expect(resp.StatusCode == status, "got %s %.100q, want %d", resp.Status, body, status))
+	}
+	return func(ctx context.Context) error { return errors.Join(send(ctx, fresh), send(ctx, reused)) }
+}
+
+// refused opens a TCP connection, which the destination must refuse.
+func refused(dial traffic.Dial, address string) denial {
+	return func(ctx context.Context) error {
+		conn, err := dial(ctx, "tcp", address)
+		switch {
+		case err == nil:
+			return errors.Join(fmt.Errorf("%s accepted the connection", address), conn.Close())
+		case errors.Is(err, syscall.ECONNREFUSED):
+			return nil
+		}
+		return err
+	}
+}
+
+func (d denial) attempt(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	return d(ctx)
+}
+
+// keepDenied waits until each denial holds, and then repeats it until the returned function is called.
+// The first attempt that is not denied fails the test.
+func (c testCluster) keepDenied(denials map[string]denial) (stop func()) {
+	c.t.Helper()
+	stopped := make(chan struct{})
+	var running sync.WaitGroup
+	stop = sync.OnceFunc(func() { close(stopped); running.Wait() })
+	c.t.Cleanup(stop)
+	ctx := context.WithoutCancel(c.t.Context()) // so that the end of the test does not fail an attempt
+	for name, d := range denials {
+		c.await(name+" is denied", func() error { return d.attempt(ctx) })
+		running.Go(func() {
+			for attempts := 1; ; attempts++ {
+				if err := d.attempt(ctx); err != nil {
+					c.t.Errorf("%s %s was not denied: %v", time.Now().UTC().Format(time.TimeOnly), name, err)
+					return
+				}
+				select {
+				case <-stopped:
+					c.t.Logf("%s: denied %d times", name, attempts)
+					return
+				case <-time.After(requestInterval):
+				}
+			}
+		})
+	}
+	return stop
+}
