@@ -34,6 +34,7 @@ type Endpoints struct {
 	terminating []envoy.Address // terminating but still serving
 	slices      int             // number of slices added
 	withPort    int             // number of slices that have the port
+	blank       int             // number of slices without ports and endpoints
 	unmatched   int             // number of addresses that Identify rejected
 }
 
@@ -41,6 +42,9 @@ type Endpoints struct {
 // are matched by name, because the target port number can differ between slices.
 func (e *Endpoints) Add(s *discoveryv1.EndpointSlice, port string) bool {
 	e.slices++
+	if len(s.Ports) == 0 && len(s.Endpoints) == 0 {
+		e.blank++
+	}
 	number := portNumber(s, port, transport(e.UDP))
 	if number < 1 || number > 65535 {
 		return false
@@ -142,6 +146,8 @@ func (e *Endpoints) EmptyReason(service key.Name, port Port) string {
 		return fmt.Sprintf("no EndpointSlice in its namespace has the label %s=%s, and none has been generated from its selector", discoveryv1.LabelServiceName, service.Name)
 	case e.slices == 0:
 		return fmt.Sprintf("no EndpointSlice in its namespace has the label %s=%s", discoveryv1.LabelServiceName, service.Name)
+	case e.blank == e.slices && port.Selector: // the placeholder that Kubernetes writes for a Service without pods
+		return "its selector matches no running pod"
 	case e.withPort == 0 && port.Name == "":
 		return fmt.Sprintf("the Service port is unnamed, but none of its EndpointSlices has an unnamed %s port", transport(e.UDP))
 	case e.withPort == 0:

@@ -77,3 +77,25 @@ spec:
   rules:
   - matches: [{path: {value: /y}}]
     backendRefs: [{name: no-1, port: 80}, {name: no-2, port: 80}, {name: no-1, port: 80}, {name: misspelt, port: 81}]
+---
+apiVersion: v1
+kind: Service
+metadata: {namespace: shop, name: scaled-down}
+spec: {selector: {app: e}, ports: [{port: 80}]}
+---
+# Kubernetes writes this slice for a Service without pods.
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {namespace: shop, name: scaled-down, labels: {kubernetes.io/service-name: scaled-down}}
+addressType: IPv4
+ports: null
+endpoints: null
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {namespace: shop, name: scaled-down, creationTimestamp: "2026-01-01T00:00:00Z"}
+spec:
+  parentRefs: [{name: web}]
+  rules:
+  - matches: [{path: {value: /z}}]
+    backendRefs: [{name: scaled-down, port: 80}]
