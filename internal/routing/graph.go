@@ -93,7 +93,7 @@ type Delta struct {
 
 // Graph holds the objects and all values derived from them. It is not safe for concurrent use.
 type Graph struct {
-	translator *translate.Translator
+	translator translate.Translator
 	newest     map[object.Key]object.Object // latest valid version from the source
 	// rejected holds the objects whose current version failed validation. An earlier version may still
 	// be in newest.

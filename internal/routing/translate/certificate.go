@@ -10,7 +10,7 @@ import (
 
 // selectCertificates maps the server names of an HTTPS listener to its certificates. Names that belong
 // to another listener are left out, so that a certificate cannot attract that listener's connections.
-func (tr *Translator) selectCertificates(c *incremental.Node, s gateway.Section, secrets []key.Name) ([]string, []envoy.CertificateGroup) {
+func (tr *translator) selectCertificates(c *incremental.Node, s gateway.Section, secrets []key.Name) ([]string, []envoy.CertificateGroup) {
 	var list []certs.Candidate
 	for _, n := range secrets {
 		list = append(list, certs.Candidate{Secret: n.String(), DNSNames: tr.credentials.Secret(c, n).DNSNames})

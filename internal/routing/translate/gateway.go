@@ -29,7 +29,7 @@ type class struct {
 	Parameters gateway.Parameters
 }
 
-func (tr *Translator) computeClass(c *incremental.Node, n key.Name) class {
+func (tr *translator) computeClass(c *incremental.Node, n key.Name) class {
 	o, exists := store.Get[*gatewayv1.GatewayClass](tr.entries, c, n.Object(object.GatewayClass))
 	if !exists || string(o.Spec.ControllerName) != tr.config.ControllerName {
 		return class{Absent: !exists}
@@ -42,13 +42,13 @@ func (tr *Translator) computeClass(c *incremental.Node, n key.Name) class {
 }
 
 // features returns the conformance features of a class.
-func (tr *Translator) features(c *incremental.Node, of class) []gatewayv1.SupportedFeature {
+func (tr *translator) features(c *incremental.Node, of class) []gatewayv1.SupportedFeature {
 	dedicated := of.Parameters.Dedicated() && tr.config.GatewayServices && !tr.config.Exposure.SharedOnly
 	return tr.installed(c).Available(tr.config.Features, dedicated)
 }
 
 // parameters resolves a parametersRef. It returns an error message if the reference is invalid.
-func (tr *Translator) parameters(c *incremental.Node, group gatewayv1.Group, kind gatewayv1.Kind, n key.Name) (gateway.Parameters, string) {
+func (tr *translator) parameters(c *incremental.Node, group gatewayv1.Group, kind gatewayv1.Kind, n key.Name) (gateway.Parameters, string) {
 	switch {
 	case group != configv1.GroupName || kind != configv1.KindGatewayParameters:
 		return gateway.Parameters{}, fmt.Sprintf("parametersRef: %s of group %q is not supported; use %s of group %s", kind, group, configv1.KindGatewayParameters, configv1.GroupName)
@@ -95,7 +95,7 @@ func (g resolvedGateway) scopes() []scope.Scope {
 }
 
 // computeCandidate resolves a Gateway as if there were no quota, and requests quota for its listeners.
-func (tr *Translator) computeCandidate(c *incremental.Node, n key.Name) resolvedGateway {
+func (tr *translator) computeCandidate(c *incremental.Node, n key.Name) resolvedGateway {
 	o, e, exists := store.Lookup[*gatewayv1.Gateway](tr.entries, c, n.Object(object.Gateway))
 	if !exists {
 		return resolvedGateway{}
@@ -139,7 +139,7 @@ func (tr *Translator) computeCandidate(c *incremental.Node, n key.Name) resolved
 }
 
 // computeGateway applies the quota to a Gateway, and claims its ports, Service names and ServiceAccount name.
-func (tr *Translator) computeGateway(c *incremental.Node, n key.Name) resolvedGateway {
+func (tr *translator) computeGateway(c *incremental.Node, n key.Name) resolvedGateway {
 	out := tr.applyQuota(c, tr.candidate.Get(c, n))
 	if !out.servable() {
 		return out
@@ -164,7 +164,7 @@ func (tr *Translator) computeGateway(c *incremental.Node, n key.Name) resolvedGa
 
 // service returns the name of a Gateway's Service for a scope. The name for a dedicated Gateway in the
 // release namespace can collide with the name for a shared Gateway.
-func (tr *Translator) service(n key.Name, class string, s scope.Scope) key.Name {
+func (tr *translator) service(n key.Name, class string, s scope.Scope) key.Name {
 	if s.IsSharedPool() {
 		return key.Name{Namespace: tr.config.ReleaseNamespace, Name: infra.SharedName(n, class)}
 	}
@@ -173,7 +173,7 @@ func (tr *Translator) service(n key.Name, class string, s scope.Scope) key.Name 
 
 // exposure returns a Gateway's port mapping, addresses and last known good parameters. They come from its
 // Services, or from the installation if it has no Services.
-func (tr *Translator) exposure(c *incremental.Node, n key.Name, class string) gateway.Exposure {
+func (tr *translator) exposure(c *incremental.Node, n key.Name, class string) gateway.Exposure {
 	switch {
 	case tr.config.Standalone:
 		kept, _ := store.Get[*configv1.GatewayParameters](tr.entries, c, n.Object(infra.LastGoodKind))
@@ -198,7 +198,7 @@ func (tr *Translator) exposure(c *incremental.Node, n key.Name, class string) ga
 
 // publishInfrastructure publishes a Gateway's desired infrastructure. The result must not depend on the
 // infrastructure that exists, or provisioning would form a feedback loop.
-func (tr *Translator) publishInfrastructure(c *incremental.Node, n key.Name) none {
+func (tr *translator) publishInfrastructure(c *incremental.Node, n key.Name) none {
 	gw := tr.gateway.Get(c, n)
 	if !(tr.config.GatewayServices || tr.config.Standalone) || !gw.Managed {
 		return none{}
@@ -220,7 +220,7 @@ type claim struct {
 }
 
 // nameConflict returns a problem if an older Gateway owns this Gateway's ServiceAccount or Service name.
-func (tr *Translator) nameConflict(c *incremental.Node, n key.Name, gw resolvedGateway) condition.Problem {
+func (tr *translator) nameConflict(c *incremental.Node, n key.Name, gw resolvedGateway) condition.Problem {
 	if !gw.DesiredScope.IsSharedPool() && gw.ServiceAccount != (key.Name{}) {
 		if owner := tr.owner.Get(c, claim{account: gw.ServiceAccount}); owner != n {
 			return condition.Problemf(gatewayv1.GatewayReasonInvalid, "the proxy ServiceAccount name %s is already used by the older Gateway %s; rename this Gateway", gw.ServiceAccount.Name, owner).At("metadata.name")
@@ -236,7 +236,7 @@ func (tr *Translator) nameConflict(c *incremental.Node, n key.Name, gw resolvedG
 }
 
 // computeOwner awards a claim to the oldest Gateway, breaking ties by namespace and name.
-func (tr *Translator) computeOwner(c *incremental.Node, k claim) key.Name {
+func (tr *translator) computeOwner(c *incremental.Node, k claim) key.Name {
 	return key.Oldest(tr.claims.All(c, k))
 }
 
@@ -253,7 +253,7 @@ type parent struct {
 }
 
 // computeParent resolves name conflicts and registers the Gateway's ports and route tables.
-func (tr *Translator) computeParent(c *incremental.Node, n key.Name) parent {
+func (tr *translator) computeParent(c *incremental.Node, n key.Name) parent {
 	gw := tr.gateway.Get(c, n)
 	out := parent{Managed: gw.Managed, Served: gw.servable(), Unusable: gw.Unusable, RouteScopes: gw.RouteScopes, Sections: gw.Sections}
 	for _, at := range gw.Placements {

@@ -25,7 +25,7 @@ type http3 struct {
 }
 
 // resolveHTTP3 returns the UDP sockets next to those of a port with HTTPS listeners.
-func (tr *Translator) resolveHTTP3(c *incremental.Node, k key.Port, gw resolvedGateway, in []scope.Scope) http3 {
+func (tr *translator) resolveHTTP3(c *incremental.Node, k key.Port, gw resolvedGateway, in []scope.Scope) http3 {
 	port, enabled := gw.HTTP3Ports()[k.WithUDP()]
 	if k.UDP || !enabled {
 		return http3{}
@@ -58,7 +58,7 @@ func withHTTP3(tcp *envoy.Listener, l listener, in scope.Scope, gw resolvedGatew
 }
 
 // reportHTTP3 adds the first port that cannot serve HTTP/3 to a Gateway's status.
-func (tr *Translator) reportHTTP3(c *incremental.Node, state *report.Gateway, parent parent) {
+func (tr *translator) reportHTTP3(c *incremental.Node, state *report.Gateway, parent parent) {
 	if !state.Clients.HTTP3 || !parent.Served {
 		return
 	}

@@ -34,13 +34,13 @@ type forwardedHost struct {
 
 // addForward indexes the hosts and the backends of a route separately, so that a change of backends does not
 // recompute the listener.
-func (tr *Translator) addForward(c *incremental.Node, h key.Host, k object.Key, targets []route.Target) {
+func (tr *translator) addForward(c *incremental.Node, h key.Host, k object.Key, targets []route.Target) {
 	tr.forwardedHosts.Put(c, h.Table, forwardedHost{h.Host, k}, none{})
 	tr.forwards.Put(c, forward{h.Table, k}, none{}, targets)
 }
 
 // forwardResources returns the resources that serve a route on a listener, or nil if the listener is not served.
-func (tr *Translator) forwardResources(c *incremental.Node, t key.Table, k object.Key) []resource.Name {
+func (tr *translator) forwardResources(c *incremental.Node, t key.Table, k object.Key) []resource.Name {
 	if !tr.listener.Get(c, t.Port).usesTable(t) {
 		return nil
 	}
@@ -51,12 +51,12 @@ func (tr *Translator) forwardResources(c *incremental.Node, t key.Table, k objec
 	return slices.Concat(listener, tr.tcpProxy.Get(c, forward{t, k}))
 }
 
-func (tr *Translator) streamTelemetry(t key.Table) hcm.Stream {
+func (tr *translator) streamTelemetry(t key.Table) hcm.Stream {
 	return hcm.Stream{Table: t.Name, Port: t.Port.Port, AccessLog: tr.config.AccessLogPath, Collector: !tr.config.Collector.IsZero()}
 }
 
 // computeTCPProxy publishes the TCP proxy of a route on a TLS or TCP listener.
-func (tr *Translator) computeTCPProxy(c *incremental.Node, k forward) []resource.Name {
+func (tr *translator) computeTCPProxy(c *incremental.Node, k forward) []resource.Name {
 	l := tr.listener.Get(c, k.table.Port)
 	i := slices.IndexFunc(l.Chains, func(ch chain) bool { return ch.Table == k.table })
 	if i < 0 || k.table.UDP {
@@ -91,7 +91,7 @@ func stream(t key.Table, host string) envoy.StreamChain {
 
 // streams returns a filter chain for each host of a TLS or TCP listener. The listener's own hostname always
 // has one, so that its connections never reach the routes of a less specific listener.
-func (tr *Translator) streams(c *incremental.Node, ch chain, gw resolvedGateway) []envoy.StreamChain {
+func (tr *translator) streams(c *incremental.Node, ch chain, gw resolvedGateway) []envoy.StreamChain {
 	var candidates []certs.Candidate
 	for _, n := range ch.Secrets {
 		candidates = append(candidates, certs.Candidate{Secret: n.String(), DNSNames: tr.credentials.Secret(c, n).DNSNames})
@@ -125,7 +125,7 @@ func unservedStreams(l listener) (list []envoy.StreamChain) {
 }
 
 // validateLayer4 returns an error if Envoy would reject the listener of a layer 4 section.
-func (tr *Translator) validateLayer4(s gateway.Section, l listener, gw resolvedGateway) error {
+func (tr *translator) validateLayer4(s gateway.Section, l listener, gw resolvedGateway) error {
 	if s.Table.UDP {
 		return tr.udpModel(s.Table, l, l.Sockets[0].Port, gw).Validate()
 	}
@@ -134,14 +134,14 @@ func (tr *Translator) validateLayer4(s gateway.Section, l listener, gw resolvedG
 	return m.Validate()
 }
 
-func (tr *Translator) udpModel(t key.Table, l listener, port uint32, gw resolvedGateway) envoy.UDPListener {
+func (tr *translator) udpModel(t key.Table, l listener, port uint32, gw resolvedGateway) envoy.UDPListener {
 	return envoy.UDPListener{
 		Name: t.Name, Address: tr.config.Address, Port: port, MaxSessions: gw.Clients.Connections, Telemetry: tr.streamTelemetry(t), Origin: l.Origin,
 	}
 }
 
 // publishUDP publishes the listener, cluster and endpoints of a UDP port.
-func (tr *Translator) publishUDP(c *incremental.Node, t key.Table, l listener, gw resolvedGateway) []resource.Name {
+func (tr *translator) publishUDP(c *incremental.Node, t key.Table, l listener, gw resolvedGateway) []resource.Name {
 	m := envoy.UDPEndpoints{Cluster: t.Name, Origin: slices.Clone(l.Origin)}
 	for h := range tr.forwardedHosts.All(c, t) { // at most one
 		m.Origin = append(m.Origin, h.route)

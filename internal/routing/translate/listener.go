@@ -65,7 +65,7 @@ func (l listener) usesTable(t key.Table) bool {
 }
 
 // computeListener validates a port's filter chains and requests their secrets and runtime keys.
-func (tr *Translator) computeListener(c *incremental.Node, k key.Port) listener {
+func (tr *translator) computeListener(c *incremental.Node, k key.Port) listener {
 	gw, parent := tr.gateway.Get(c, k.Gateway), tr.parent.Get(c, k.Gateway)
 	l := listener{
 		Rejected: map[string]condition.Problem{}, Refs: map[string]condition.Problem{},
@@ -109,7 +109,7 @@ func (tr *Translator) computeListener(c *incremental.Node, k key.Port) listener 
 }
 
 // sectionChain returns the chain of a section and whether it can be served. It records problems in l.
-func (tr *Translator) sectionChain(c *incremental.Node, s gateway.Section, l listener, gw resolvedGateway, taken portConflict) (chain, bool) {
+func (tr *translator) sectionChain(c *incremental.Node, s gateway.Section, l listener, gw resolvedGateway, taken portConflict) (chain, bool) {
 	next := chain{Table: s.Table}
 	if s.Layer4() {
 		next.Layer4, next.Host = true, s.Host
@@ -148,7 +148,7 @@ func (t portConflict) problem(s gateway.Section) condition.Problem {
 }
 
 // sockets returns the sockets of a Gateway port in the given scopes, and any port conflict.
-func (tr *Translator) sockets(c *incremental.Node, k key.Port, gw resolvedGateway, in []scope.Scope) (list []socket, taken portConflict) {
+func (tr *translator) sockets(c *incremental.Node, k key.Port, gw resolvedGateway, in []scope.Scope) (list []socket, taken portConflict) {
 	for _, at := range gw.Placements {
 		port := at.Bound[k]
 		if port == 0 || !slices.Contains(in, at.Scope) {
@@ -166,7 +166,7 @@ func (tr *Translator) sockets(c *incremental.Node, k key.Port, gw resolvedGatewa
 }
 
 // resolveTLS resolves the TLS settings of a terminating listener into next, and records problems in l.
-func (tr *Translator) resolveTLS(c *incremental.Node, s gateway.Section, next *chain, l listener, gw resolvedGateway) {
+func (tr *translator) resolveTLS(c *incremental.Node, s gateway.Section, next *chain, l listener, gw resolvedGateway) {
 	var bad condition.Problem
 	next.Secrets, bad = tr.credentials.Certificates(c, s.Parent(), gw.Certificates[s.ID()])
 	next.Offered, next.Groups = tr.selectCertificates(c, s, next.Secrets)
@@ -186,7 +186,7 @@ func (tr *Translator) resolveTLS(c *incremental.Node, s gateway.Section, next *c
 }
 
 // validateChain returns a problem if Envoy would reject the filter chain.
-func (tr *Translator) validateChain(s gateway.Section, l listener, ch chain, gw resolvedGateway) condition.Problem {
+func (tr *translator) validateChain(s gateway.Section, l listener, ch chain, gw resolvedGateway) condition.Problem {
 	if len(ch.Secrets) == 0 {
 		ch.SNI, ch.Clients = nil, envoy.ClientCertificates{} // TLS settings cannot be validated without certificates
 	}
@@ -203,7 +203,7 @@ func (tr *Translator) validateChain(s gateway.Section, l listener, ch chain, gw 
 }
 
 // chain converts a filter chain to the Envoy model. The caller sets PerHost.
-func (tr *Translator) chain(ch chain, gw resolvedGateway) envoy.Chain {
+func (tr *translator) chain(ch chain, gw resolvedGateway) envoy.Chain {
 	return envoy.Chain{
 		Name: ch.Table.Name, SNI: ch.SNI, AccessLog: tr.config.AccessLogPath, Collector: !tr.config.Collector.IsZero(), Port: ch.Table.Port.Port,
 		TrustedHops: gw.Clients.TrustedHops, Clients: ch.Clients, MinTLS13: gw.Clients.MinTLS13 && len(ch.Secrets) > 0,
@@ -211,7 +211,7 @@ func (tr *Translator) chain(ch chain, gw resolvedGateway) envoy.Chain {
 	}
 }
 
-func (tr *Translator) model(k key.Port, l listener, port uint32, chains []envoy.Chain, gw resolvedGateway) envoy.Listener {
+func (tr *translator) model(k key.Port, l listener, port uint32, chains []envoy.Chain, gw resolvedGateway) envoy.Listener {
 	return envoy.Listener{
 		Name: k.String(), Address: tr.config.Address, Port: port, Chains: chains, ProxyProtocol: gw.Clients.ProxyProtocol,
 		Keepalive: gw.Clients.Keepalive, Origin: l.Origin,
@@ -219,12 +219,12 @@ func (tr *Translator) model(k key.Port, l listener, port uint32, chains []envoy.
 }
 
 // validation returns a port's client certificate validation settings, or nil.
-func (tr *Translator) validation(c *incremental.Node, k key.Port) *gatewayv1.FrontendTLSValidation {
+func (tr *translator) validation(c *incremental.Node, k key.Port) *gatewayv1.FrontendTLSValidation {
 	return tr.gateway.Get(c, k.Gateway).Validation(k.Port)
 }
 
 // tableUsage returns the scopes in which a filter chain uses the route table.
-func (tr *Translator) tableUsage(c *incremental.Node, k key.Table) table.Usage {
+func (tr *translator) tableUsage(c *incremental.Node, k key.Table) table.Usage {
 	l := tr.listener.Get(c, k.Port)
 	return table.Usage{
 		InUse: l.usesTable(k), Scopes: l.scopes(), RouteScopes: tr.parent.Get(c, k.Gateway).RouteScopes,
@@ -233,7 +233,7 @@ func (tr *Translator) tableUsage(c *incremental.Node, k key.Table) table.Usage {
 }
 
 // computeEnvoyListener publishes the Envoy listener of a port, if it has a filter chain.
-func (tr *Translator) computeEnvoyListener(c *incremental.Node, k key.Port) []resource.Name {
+func (tr *translator) computeEnvoyListener(c *incremental.Node, k key.Port) []resource.Name {
 	l, gw := tr.listener.Get(c, k), tr.gateway.Get(c, k.Gateway)
 	if len(l.Chains) == 0 {
 		return nil

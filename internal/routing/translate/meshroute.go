@@ -11,7 +11,7 @@ import (
 
 // addRoutes creates the route collections. With the mesh enabled, it creates the collections of Service
 // parents around them.
-func (tr *Translator) addRoutes(c route.Config) {
+func (tr *translator) addRoutes(c route.Config) {
 	s := &tr.graph
 	if !tr.config.Mesh {
 		tr.routes = route.New(s, c)

@@ -9,14 +9,12 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Set stores the entry for k.
-func (tr *Translator) Set(k object.Key, e store.Entry) { tr.entries.Set(k, e) }
+func (tr *translator) Set(k object.Key, e store.Entry) { tr.entries.Set(k, e) }
 
-// Delete removes the entry for k.
-func (tr *Translator) Delete(k object.Key) { tr.entries.Delete(k) }
+func (tr *translator) Delete(k object.Key) { tr.entries.Delete(k) }
 
 // put publishes the non-nil resources in scope s and returns their names.
-func (tr *Translator) put(c *incremental.Node, s scope.Scope, list ...*resource.Resource) []resource.Name {
+func (tr *translator) put(c *incremental.Node, s scope.Scope, list ...*resource.Resource) []resource.Name {
 	for _, r := range list {
 		if r != nil {
 			tr.resources.Put(c, Resource{Scope: s, Of: r.Name}, r)
@@ -25,11 +23,10 @@ func (tr *Translator) put(c *incremental.Node, s scope.Scope, list ...*resource.
 	return resource.NamesOf(list...)
 }
 
-// Resource returns a published resource, or nil.
-func (tr *Translator) Resource(at Resource) *resource.Resource { return tr.resources.Get(at) }
+func (tr *translator) Resource(at Resource) *resource.Resource { return tr.resources.Get(at) }
 
-func (tr *Translator) putOne(c *incremental.Node, s scope.Scope, r *resource.Resource) {
+func (tr *translator) putOne(c *incremental.Node, s scope.Scope, r *resource.Resource) {
 	tr.put(c, s, r)
 }
 
-func (tr *Translator) putStatus(c *incremental.Node, s report.Status) { tr.statuses.Put(c, s.Key, s) }
+func (tr *translator) putStatus(c *incremental.Node, s report.Status) { tr.statuses.Put(c, s.Key, s) }

@@ -15,7 +15,7 @@ import (
 
 // computeSet returns the Gateway that a ListenerSet references. Unless the ListenerSet is quarantined,
 // it also indexes it under that Gateway.
-func (tr *Translator) computeSet(c *incremental.Node, n key.Name) key.Name {
+func (tr *translator) computeSet(c *incremental.Node, n key.Name) key.Name {
 	o, e, exists := store.Lookup[*gatewayv1.ListenerSet](tr.entries, c, n.Object(object.ListenerSet))
 	if !exists {
 		return key.Name{}
@@ -30,7 +30,7 @@ func (tr *Translator) computeSet(c *incremental.Node, n key.Name) key.Name {
 	return to
 }
 
-func (tr *Translator) computeRouteParent(c *incremental.Node, k key.Parent) route.Parent {
+func (tr *translator) computeRouteParent(c *incremental.Node, k key.Parent) route.Parent {
 	gw := k.Name
 	if k.Kind == object.ListenerSet {
 		if gw = tr.set.Get(c, k.Name); gw == (key.Name{}) {
@@ -54,7 +54,7 @@ type pattern struct {
 //
 // On a Gateway that allows ListenerSets, the caller depends on each pattern separately, so that a new ListenerSet
 // recomputes only the routes that it affects. On any other Gateway, one dependency on the port takes less memory.
-func (tr *Translator) listenerFor(c *incremental.Node, port key.Port, host string) string {
+func (tr *translator) listenerFor(c *incremental.Node, port key.Port, host string) string {
 	patterns := hostname.Patterns(host)
 	for _, p := range patterns {
 		if id, exists := tr.portPatterns.Get(c, port, p); exists {

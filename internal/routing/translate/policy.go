@@ -12,13 +12,13 @@ import (
 )
 
 // indexUse indexes a use by its Service, once for all routes that share it.
-func (tr *Translator) indexUse(c *incremental.Node, k route.Use) none {
+func (tr *translator) indexUse(c *incremental.Node, k route.Use) none {
 	tr.users.Put(c, k.Service.Service, k, none{})
 	return none{}
 }
 
 // gatewaysUsing returns the Gateways that send requests to a Service, or to its named port.
-func (tr *Translator) gatewaysUsing(c *incremental.Node, t backendtls.Target) []key.Name {
+func (tr *translator) gatewaysUsing(c *incremental.Node, t backendtls.Target) []key.Name {
 	var out []key.Name
 	for use := range tr.users.All(c, t.Service) {
 		if t.Port == "" || tr.clusters.Port(c, use.Service).Name == t.Port {
@@ -29,7 +29,7 @@ func (tr *Translator) gatewaysUsing(c *incremental.Node, t backendtls.Target) []
 }
 
 // reportPolicies publishes the status of every policy of a kind that has an ancestor.
-func (tr *Translator) reportPolicies(kind object.Kind, evaluate func(*incremental.Node, object.Object) policy.Result) {
+func (tr *translator) reportPolicies(kind object.Kind, evaluate func(*incremental.Node, object.Object) policy.Result) {
 	tr.entries.RootByKey(kind, incremental.NewCollection(&tr.graph, func(c *incremental.Node, k object.Key) none {
 		o, entry, exists := store.Lookup[object.Object](tr.entries, c, k)
 		if !exists {

@@ -7,13 +7,13 @@ import (
 )
 
 // publishSecret publishes a certificate in a scope where a listener or cluster uses it.
-func (tr *Translator) publishSecret(c *incremental.Node, k key.Scoped[key.Name]) none {
+func (tr *translator) publishSecret(c *incremental.Node, k key.Scoped[key.Name]) none {
 	tr.put(c, k.Scope, tr.credentials.Secret(c, k.Of).Resource)
 	return none{}
 }
 
 // publishCluster publishes a cluster in a scope where a route uses it, and requests its TLS secrets.
-func (tr *Translator) publishCluster(c *incremental.Node, k key.Scoped[key.Service]) none {
+func (tr *translator) publishCluster(c *incremental.Node, k key.Scoped[key.Service]) none {
 	of := tr.clusters.Get(c, k.Of)
 	if namespace, name, dedicated := k.Scope.GatewayName(); dedicated {
 		of.Cluster = of.ForProxy(func() string {
@@ -32,7 +32,7 @@ func (tr *Translator) publishCluster(c *incremental.Node, k key.Scoped[key.Servi
 }
 
 // publishCABundle publishes a policy's CA bundle in a scope where a cluster uses it.
-func (tr *Translator) publishCABundle(c *incremental.Node, k key.Scoped[key.Name]) none {
+func (tr *translator) publishCABundle(c *incremental.Node, k key.Scoped[key.Name]) none {
 	tr.put(c, k.Scope, tr.backendTLS.Get(c, k.Of).Trust)
 	return none{}
 }

@@ -71,7 +71,7 @@ func (q countQuota) eachCounted(gw resolvedGateway, visit func(i int, k listener
 }
 
 // requestQuota requests quota for a Gateway's listeners, including those of its ListenerSets.
-func (tr *Translator) requestQuota(c *incremental.Node, gw resolvedGateway) {
+func (tr *translator) requestQuota(c *incremental.Node, gw resolvedGateway) {
 	for _, q := range tr.quotas {
 		q.eachCounted(gw, func(i int, k listenerKey, count int) {
 			q.tracker.Put(c, k.of.Namespace, k, quota.Request[none]{Age: gw.Sections[i].Created, Own: int64(count)})
@@ -81,7 +81,7 @@ func (tr *Translator) requestQuota(c *incremental.Node, gw resolvedGateway) {
 
 // applyQuota rejects the listeners whose requests were denied. The message omits the namespace's total,
 // which would change the status of every rejected listener on each update.
-func (tr *Translator) applyQuota(c *incremental.Node, gw resolvedGateway) resolvedGateway {
+func (tr *translator) applyQuota(c *incremental.Node, gw resolvedGateway) resolvedGateway {
 	denied := map[int]condition.Problem{}
 	for _, q := range tr.quotas {
 		q.eachCounted(gw, func(i int, k listenerKey, _ int) {

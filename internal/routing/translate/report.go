@@ -18,12 +18,12 @@ import (
 )
 
 // installed returns the description of the cluster's CRDs, or nil without a cluster.
-func (tr *Translator) installed(c *incremental.Node) *gatewayapi.Installed {
+func (tr *translator) installed(c *incremental.Node) *gatewayapi.Installed {
 	api, _ := store.Get[*gatewayapi.Installed](tr.entries, c, gatewayapi.Key())
 	return api
 }
 
-func (tr *Translator) reportClass(c *incremental.Node, n key.Name) none {
+func (tr *translator) reportClass(c *incremental.Node, n key.Name) none {
 	o, e, exists := store.Lookup[*gatewayv1.GatewayClass](tr.entries, c, n.Object(object.GatewayClass))
 	of := tr.class.Get(c, n)
 	if exists && of.Managed {
@@ -35,7 +35,7 @@ func (tr *Translator) reportClass(c *incremental.Node, n key.Name) none {
 	return none{}
 }
 
-func (tr *Translator) reportGateway(c *incremental.Node, n key.Name) none {
+func (tr *translator) reportGateway(c *incremental.Node, n key.Name) none {
 	_, e, exists := store.Lookup[*gatewayv1.Gateway](tr.entries, c, n.Object(object.Gateway))
 	gw := tr.gateway.Get(c, n)
 	if !exists || !gw.Managed {
@@ -70,7 +70,7 @@ func (tr *Translator) reportGateway(c *incremental.Node, n key.Name) none {
 }
 
 // setRequirements returns the requirements of a Gateway that serves only listeners from ListenerSets.
-func (tr *Translator) setRequirements(c *incremental.Node, parent parent) []report.Requirement {
+func (tr *translator) setRequirements(c *incremental.Node, parent parent) []report.Requirement {
 	var list []report.Requirement
 	for _, section := range parent.Sections {
 		if part, need := tr.reportSection(c, parent, section); part.Served {
@@ -82,7 +82,7 @@ func (tr *Translator) setRequirements(c *incremental.Node, parent parent) []repo
 }
 
 // reportSet publishes the status of a ListenerSet that references a managed Gateway.
-func (tr *Translator) reportSet(c *incremental.Node, n key.Name) none {
+func (tr *translator) reportSet(c *incremental.Node, n key.Name) none {
 	o, e, exists := store.Lookup[*gatewayv1.ListenerSet](tr.entries, c, n.Object(object.ListenerSet))
 	if !exists {
 		return none{}
@@ -114,7 +114,7 @@ func (tr *Translator) reportSet(c *incremental.Node, n key.Name) none {
 }
 
 // reportSection returns the state of a listener and the resources that proxies need to serve it.
-func (tr *Translator) reportSection(c *incremental.Node, parent parent, s gateway.Section) (report.Section, report.Requirement) {
+func (tr *translator) reportSection(c *incremental.Node, parent parent, s gateway.Section) (report.Section, report.Requirement) {
 	state := report.Section{
 		Section: s, Rejected: s.Rejected, Refs: s.BadKinds,
 		Attached: tr.routes.Attached.Len(c, key.Section{Parent: s.Parent(), Section: s.Name}),
@@ -152,7 +152,7 @@ func (tr *Translator) reportSection(c *incremental.Node, parent parent, s gatewa
 
 // reportMeshConfig publishes the status of a MeshConfig. It counts as applied once every affected
 // scope has its runtime layer, and the agents have the Mesh scope.
-func (tr *Translator) reportMeshConfig(c *incremental.Node, n key.Name) none {
+func (tr *translator) reportMeshConfig(c *incremental.Node, n key.Name) none {
 	o, e, exists := store.Lookup[*configv1.MeshConfig](tr.entries, c, n.Object(object.MeshConfig))
 	refused := e.RejectedGeneration > 0
 	if !exists && !refused || n.Name != configv1.MeshConfigName {
@@ -176,14 +176,14 @@ func (tr *Translator) reportMeshConfig(c *incremental.Node, n key.Name) none {
 	return none{}
 }
 
-func (tr *Translator) reportAccessPolicy(c *incremental.Node, n key.Name) none {
+func (tr *translator) reportAccessPolicy(c *incremental.Node, n key.Name) none {
 	if s, exists := tr.workloads.PolicyStatus(c, n); exists {
 		tr.putStatus(c, s)
 	}
 	return none{}
 }
 
-func (tr *Translator) reportRoute(c *incremental.Node, k object.Key) none {
+func (tr *translator) reportRoute(c *incremental.Node, k object.Key) none {
 	if s, managed := tr.routes.Status(c, k); managed {
 		tr.putStatus(c, s)
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // publishPolicyResource publishes a cluster or secret of a policy in a scope where a route uses it.
-func (tr *Translator) publishPolicyResource(c *incremental.Node, k key.Scoped[resource.Name]) none {
+func (tr *translator) publishPolicyResource(c *incremental.Node, k key.Scoped[resource.Name]) none {
 	users := tr.routes.PolicyResources.All(c, k)
 	if len(users) > 0 {
 		tr.put(c, k.Scope, users[key.Sorted(users, object.Key.Compare)[0]])
@@ -26,7 +26,7 @@ func (tr *Translator) publishPolicyResource(c *incremental.Node, k key.Scoped[re
 }
 
 // reportRoutePolicies publishes the status of the policies for routes and Gateways.
-func (tr *Translator) reportRoutePolicies() {
+func (tr *translator) reportRoutePolicies() {
 	location := incremental.NewCollection(&tr.graph, tr.locate) // shields the status from other changes to a target
 	for _, kind := range tr.config.RoutePolicyKinds {
 		tr.reportPolicies(kind.Kind, func(c *incremental.Node, o object.Object) policy.Result {
@@ -37,7 +37,7 @@ func (tr *Translator) reportRoutePolicies() {
 }
 
 // locate finds the Gateways of a policy's target.
-func (tr *Translator) locate(c *incremental.Node, t policy.Target) routepolicy.Location {
+func (tr *translator) locate(c *incremental.Node, t policy.Target) routepolicy.Location {
 	if _, _, exists := store.Lookup[object.Object](tr.entries, c, t.Object); !exists {
 		return routepolicy.Location{Problem: condition.Problemf(gatewayv1.PolicyReasonTargetNotFound, "%s does not exist", policy.Target{Object: t.Object})}
 	}
@@ -55,7 +55,7 @@ func (tr *Translator) locate(c *incremental.Node, t policy.Target) routepolicy.L
 	return out
 }
 
-func (tr *Translator) locateListener(c *incremental.Node, t policy.Target) routepolicy.Location {
+func (tr *translator) locateListener(c *incremental.Node, t policy.Target) routepolicy.Location {
 	parent := tr.routeParent.Get(c, key.Parent{Kind: t.Object.Kind, Name: key.Name{Namespace: t.Object.Namespace, Name: t.Object.Name}})
 	if !parent.Managed {
 		return routepolicy.Location{}

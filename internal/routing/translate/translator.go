@@ -76,7 +76,27 @@ type Config struct {
 type Resource = key.Scoped[resource.Name]
 
 // Translator holds all collections of the routing graph. It is not safe for concurrent use.
-type Translator struct {
+//
+// Translator and View are interfaces in order to hide the collections' types. The compiler instantiates
+// a generic type again in every package that can reach it, which for these takes about 20 seconds each.
+type Translator interface { //nolint:interfacebloat // see above
+	// Set stores the entry for k.
+	Set(k object.Key, e store.Entry)
+	// Delete removes the entry for k.
+	Delete(k object.Key)
+	// Resource returns a published resource, or nil.
+	Resource(at Resource) *resource.Resource
+	// Recompute recomputes the nodes affected by Set and Delete since the previous call.
+	Recompute()
+	// Runs returns the total number of node computations.
+	Runs() int
+	// Drain returns the changes since the previous call.
+	Drain() Changes
+	// Inspect calls read with a view that is valid until read returns. Call it after Recompute.
+	Inspect(read func(View))
+}
+
+type translator struct {
 	config Config
 	graph  incremental.Graph
 	quotas []countQuota
@@ -127,14 +147,14 @@ type Translator struct {
 type none = struct{}
 
 // New returns a Translator without objects.
-func New(c Config) *Translator {
-	tr := &Translator{config: c, quotas: countQuotas(c)}
+func New(c Config) Translator {
+	tr := &translator{config: c, quotas: countQuotas(c)}
 	tr.addCollections()
 	return tr
 }
 
 // addCollections creates the collections in dependency order: each may read only earlier ones.
-func (tr *Translator) addCollections() {
+func (tr *translator) addCollections() {
 	s := &tr.graph
 	tr.entries = store.New(s)
 	tr.namespaces = workload.NewNamespaces(s, tr.entries, tr.config.Mesh, mesh.Policy{ReleaseNamespace: tr.config.ReleaseNamespace, Watched: tr.config.Namespaces})
@@ -205,11 +225,9 @@ func (tr *Translator) addCollections() {
 	tr.entries.Root(object.AccessPolicy, incremental.NewCollection(s, tr.reportAccessPolicy))
 }
 
-// Recompute recomputes the nodes affected by Set and Delete since the previous call.
-func (tr *Translator) Recompute() { tr.graph.Recompute() }
+func (tr *translator) Recompute() { tr.graph.Recompute() }
 
-// Runs returns the total number of node computations.
-func (tr *Translator) Runs() int { return tr.graph.Runs() }
+func (tr *translator) Runs() int { return tr.graph.Runs() }
 
 // Changes holds the changed outputs, in unspecified order.
 type Changes struct {
@@ -218,7 +236,6 @@ type Changes struct {
 	Infrastructure []incremental.Change[key.Name, infra.Spec]
 }
 
-// Drain returns the changes since the previous call.
-func (tr *Translator) Drain() Changes {
+func (tr *translator) Drain() Changes {
 	return Changes{Resources: tr.resources.Drain(), Statuses: tr.statuses.Drain(), Infrastructure: tr.infrastructure.Drain()}
 }

@@ -18,14 +18,28 @@ import (
 )
 
 // View gives read access to the intermediate results of a Translator.
-type View struct {
-	tr *Translator
+type View interface { //nolint:interfacebloat // see Translator
+	// Gateway returns a Gateway, or false if this controller does not manage it.
+	Gateway(n key.Name) (GatewayView, bool)
+	// Lookup returns the matches that Envoy tries for an exact host.
+	Lookup(t key.Table, host string) table.Lookup
+	// Forward returns the route for a TLS server name, which is empty for TCP and UDP.
+	Forward(t key.Table, serverName string) (Forward, bool)
+	// Bindings returns the results of a route's parentRefs for one Gateway.
+	Bindings(k object.Key, gw key.Name) []route.Binding
+	// Cluster returns a cluster that a route uses.
+	Cluster(k key.Service) cluster.Cluster
+	// Status returns the status of an object. It is zero if this controller reports none.
+	Status(k object.Key) report.Status
+}
+
+type view struct {
+	tr *translator
 	c  *incremental.Node
 }
 
-// Inspect calls read with a view that is valid until read returns. Call it after Recompute.
-func (tr *Translator) Inspect(read func(View)) {
-	tr.graph.Read(func(c *incremental.Node) { read(View{tr, c}) })
+func (tr *translator) Inspect(read func(View)) {
+	tr.graph.Read(func(c *incremental.Node) { read(view{tr, c}) })
 }
 
 // GatewayView describes a Gateway as its proxies serve it.
@@ -45,8 +59,7 @@ type ListenerView struct {
 	ClientCertificates bool   // clients must present a certificate
 }
 
-// Gateway returns a Gateway, or false if this controller does not manage it.
-func (v View) Gateway(n key.Name) (GatewayView, bool) {
+func (v view) Gateway(n key.Name) (GatewayView, bool) {
 	gw, parent := v.tr.gateway.Get(v.c, n), v.tr.parent.Get(v.c, n)
 	out := GatewayView{
 		Name: n, Addresses: gw.Addresses, ProxyProtocol: gw.Clients.ProxyProtocol.Mode,
@@ -71,8 +84,7 @@ func (v View) Gateway(n key.Name) (GatewayView, bool) {
 	return out, gw.Managed
 }
 
-// Lookup returns the matches that Envoy tries for an exact host.
-func (v View) Lookup(t key.Table, host string) table.Lookup { return v.tr.tables.Lookup(v.c, t, host) }
+func (v view) Lookup(t key.Table, host string) table.Lookup { return v.tr.tables.Lookup(v.c, t, host) }
 
 // Forward is the route that serves a host of a layer 4 listener.
 type Forward struct {
@@ -80,8 +92,7 @@ type Forward struct {
 	Targets []route.Target // one for each backendRef
 }
 
-// Forward returns the route for a TLS server name, which is empty for TCP and UDP.
-func (v View) Forward(t key.Table, serverName string) (Forward, bool) {
+func (v view) Forward(t key.Table, serverName string) (Forward, bool) {
 	routes := map[string]object.Key{}
 	for h := range v.tr.forwardedHosts.All(v.c, t) {
 		routes[h.host] = h.route
@@ -94,13 +105,10 @@ func (v View) Forward(t key.Table, serverName string) (Forward, bool) {
 	return Forward{}, false
 }
 
-// Bindings returns the results of a route's parentRefs for one Gateway.
-func (v View) Bindings(k object.Key, gw key.Name) []route.Binding {
+func (v view) Bindings(k object.Key, gw key.Name) []route.Binding {
 	return v.tr.routes.Bindings(v.c, k, gw)
 }
 
-// Cluster returns a cluster that a route uses.
-func (v View) Cluster(k key.Service) cluster.Cluster { return v.tr.clusters.Get(v.c, k) }
+func (v view) Cluster(k key.Service) cluster.Cluster { return v.tr.clusters.Get(v.c, k) }
 
-// Status returns the status of an object. It is zero if this controller reports none.
-func (v View) Status(k object.Key) report.Status { return v.tr.statuses.Get(k) }
+func (v view) Status(k object.Key) report.Status { return v.tr.statuses.Get(k) }
