@@ -27,8 +27,13 @@ type Validator struct {
 	served   map[schema.GroupKind][]string
 }
 
-// New loads Aether's CRDs and those of the Gateway API. It returns ErrMissing if the latter are absent.
-func New() (*Validator, error) {
+// New returns the Validator of Aether's CRDs and those of the Gateway API. It returns ErrMissing if the latter
+// are absent. A process loads them only once.
+func New() (*Validator, error) { return loaded() }
+
+var loaded = sync.OnceValues(load)
+
+func load() (*Validator, error) {
 	files, err := GatewayAPI()
 	if err != nil {
 		return nil, err
