@@ -60,9 +60,13 @@ func (c *realCluster) Write(p []byte) (int, error) {
 	return c.log.Write(p)
 }
 
+var servers apiserver.Pool
+
+func TestMain(m *testing.M) { os.Exit(servers.Run(m)) }
+
 func newRealCluster(t *testing.T) *realCluster {
 	t.Helper()
-	server := apiserver.Start(t)
+	server := servers.Get(t)
 	client, err := kubernetes.NewForConfig(server.Config)
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ package configmap_test
 import (
 	"context"
 	"errors"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -32,8 +33,12 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: memory}
 subjects: [{kind: User, name: memory, apiGroup: rbac.authorization.k8s.io}]
 `
 
+var servers apiserver.Pool
+
+func TestMain(m *testing.M) { os.Exit(servers.Run(m)) }
+
 func TestSaveAndLoadWithMinimalRBAC(t *testing.T) {
-	server := apiserver.Start(t)
+	server := servers.Get(t)
 	if _, err := server.Kubectl(t.Context(), rbac, "create", "-f", "-"); err != nil {
 		t.Fatal(err)
 	}

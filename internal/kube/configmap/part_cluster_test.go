@@ -13,7 +13,6 @@ import (
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/kube/configmap"
-	"aether.io/aether/test/cluster/apiserver"
 )
 
 // partRBAC grants the chart's permissions, plus get.
@@ -33,7 +32,7 @@ subjects: [{kind: User, name: part, apiGroup: rbac.authorization.k8s.io}]
 `
 
 func TestPartManagesOnlyOwnedKeys(t *testing.T) {
-	server := apiserver.Start(t)
+	server := servers.Get(t)
 	kubectl := func(input string, args ...string) string {
 		t.Helper()
 		out, err := server.Kubectl(t.Context(), input, args...)

@@ -222,8 +222,7 @@ func TestSourceSurvivesOutagesAndCRDChanges(t *testing.T) {
 }
 
 func TestMismatchedCRDsAreReported(t *testing.T) {
-	r := newRig(t)
-	r.installCRDs()
+	r := rig{t, servers.Get(t)}
 	r.kubectl("", "annotate", crdResource, "httproutes.gateway.networking.k8s.io", "--overwrite", "gateway.networking.k8s.io/bundle-version=v1.1.0")
 	r.kubectl("", "patch", crdResource, "listenersets.gateway.networking.k8s.io", "--type=json", "-p", `[{"op":"replace","path":"/spec/versions/0/served","value":false}]`)
 	s, err := kube.New(kube.Config{Client: r.Config})

@@ -55,8 +55,7 @@ func equal(a, b *configv1.MeshConfigSpec) bool {
 // Unset fields and explicit zeros must stay distinct for every write method, both in a client and in
 // the source.
 func TestFieldPresenceSurvivesTheAPI(t *testing.T) {
-	server := newRig(t)
-	server.installCRDs()
+	server := rig{t, servers.Get(t)}
 	client := ownClient(t, server.Config)
 	s, err := kube.New(kube.Config{Client: server.Config})
 	if err != nil {
@@ -133,8 +132,7 @@ func TestFieldPresenceSurvivesTheAPI(t *testing.T) {
 // With a permissive CRD, one malformed object must not block the others, either at startup or later.
 // Its last good version stays in effect.
 func TestMalformedObjectIsIsolated(t *testing.T) {
-	server := newRig(t)
-	server.installCRDs()
+	server := rig{t, servers.Get(t)}
 	for _, definition := range []string{"meshconfigs.config.aether.io", "gatewayparameters.config.aether.io"} {
 		server.kubectl("", "patch", "customresourcedefinition", definition, "--type=json", "-p",
 			`[{"op":"replace","path":"/spec/versions/0/schema/openAPIV3Schema/properties/spec","value":{"x-kubernetes-preserve-unknown-fields":true}}]`)

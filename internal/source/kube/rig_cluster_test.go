@@ -3,10 +3,11 @@
 package kube_test
 
 import (
+	"os"
 	"testing"
 
 	"aether.io/aether/test/cluster/apiserver"
-	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/must"
 )
 
 // rig is an API server owned by one test.
@@ -15,6 +16,11 @@ type rig struct {
 	*apiserver.Server
 }
 
+var servers = apiserver.Pool{CRDs: true}
+
+func TestMain(m *testing.M) { os.Exit(servers.Run(m)) }
+
+// newRig starts a server without CRDs.
 func newRig(t *testing.T) rig {
 	t.Helper()
 	return rig{t, apiserver.Start(t)}
@@ -32,12 +38,7 @@ func (r rig) kubectl(input string, args ...string) string {
 // installCRDs installs the Gateway API and Aether CRDs.
 func (r rig) installCRDs() {
 	r.Helper()
-	root, err := build.Root(".")
-	if err != nil {
-		r.Fatal(err)
-	}
-	r.kubectl("", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", root+"/charts/crds/templates")
-	r.kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
+	must.NoError(r.T, r.InstallCRDs(r.Context()))
 }
 
 func (r rig) stop(programs ...string) {

@@ -49,12 +49,13 @@ type Server struct {
 	Kubernetes build.Kubernetes // the binaries in use
 
 	url       string
+	etcdURL   string
 	authority *pki.Authority
 	release   func() // releases the reserved ports
 }
 
 // Start starts etcd and the API server and waits until they are ready. It fails the test if the
-// binaries are missing or the wait times out.
+// binaries are missing or the wait times out. A package with several such tests should use a Pool.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	kubernetes, err := find()
@@ -131,7 +132,7 @@ func (s *Server) start(ports []uint16) error {
 		return err
 	}
 	s.Config.QPS = -1 // disable client-side rate limiting
-	s.Kubeconfig, s.url = plane.Admin, plane.Server
+	s.Kubeconfig, s.url, s.etcdURL = plane.Admin, plane.Server, plane.EtcdURL
 	s.Group = supervise.New(s.Dir, slog.New(slog.DiscardHandler), plane.Etcd, plane.APIServer)
 	return s.StartAll()
 }
@@ -228,6 +229,19 @@ func (s *Server) Kubectl(ctx context.Context, input string, args ...string) (str
 		return stdout.String(), fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return stdout.String(), nil
+}
+
+// InstallCRDs installs the Gateway API and Aether CRDs of the working tree and waits until they are served.
+func (s *Server) InstallCRDs(ctx context.Context) error {
+	root, err := build.Root(".")
+	if err != nil {
+		return err
+	}
+	if _, err := s.Kubectl(ctx, "", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", root+"/charts/crds/templates"); err != nil {
+		return err
+	}
+	_, err = s.Kubectl(ctx, "", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
+	return err
 }
 
 // reserve holds n free loopback ports until release is called. It binds sockets with SO_REUSEPORT but

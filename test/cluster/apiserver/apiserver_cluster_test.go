@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"aether.io/aether/test/cluster/apiserver"
-	"aether.io/aether/test/cluster/build"
 )
 
 const gateway = `
@@ -42,19 +41,10 @@ func TestServerValidatesAndPersistsObjects(t *testing.T) {
 		t.Helper()
 		return s.Kubectl(t.Context(), input, args...)
 	}
-	root, err := build.Root(".")
-	if err != nil {
-		t.Fatal(err)
-	}
 	if out, err := kubectl("", "version"); err != nil || !strings.Contains(out, "Server Version: v"+s.Kubernetes.Version) {
 		t.Errorf("%v\n%s", err, out)
 	}
-	for _, dir := range []string{"/internal/source/crd/gateway-api", "/charts/crds/templates"} {
-		if _, err := kubectl("", "apply", "--server-side", "-f", root+dir); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if _, err := kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all"); err != nil {
+	if err := s.InstallCRDs(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := kubectl(gateway, "create", "-f", "-"); err == nil || !strings.Contains(err.Error(), "Listener name must be unique within the Gateway") {

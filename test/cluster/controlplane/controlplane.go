@@ -38,6 +38,7 @@ type Config struct {
 type ControlPlane struct {
 	Etcd, APIServer, ControllerManager, Scheduler supervise.Command
 	Server                                        string // the API server's URL
+	EtcdURL                                       string // etcd's client URL
 	Admin                                         string // path of the administrator's kubeconfig
 }
 
@@ -48,7 +49,7 @@ func New(c Config) (*ControlPlane, error) {
 			return nil, err
 		}
 	}
-	cp := &ControlPlane{Server: "https://" + netip.AddrPortFrom(c.Address, c.Port).String(), Admin: c.path("conf/admin.kubeconfig")}
+	cp := &ControlPlane{Server: "https://" + netip.AddrPortFrom(c.Address, c.Port).String(), EtcdURL: c.etcdURL(), Admin: c.path("conf/admin.kubeconfig")}
 	admin := pki.Subject{CommonName: "admin", Organizations: []string{"system:masters"}}
 	if err := c.Authority.Kubeconfig(cp.Admin, "admin", cp.Server, admin); err != nil {
 		return nil, err

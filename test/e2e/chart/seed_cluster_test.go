@@ -20,15 +20,17 @@ type seedRig struct {
 	chart  string // path of an editable copy of the chart
 }
 
+var servers = apiserver.Pool{CRDs: true}
+
+func TestMain(m *testing.M) { os.Exit(servers.Run(m)) }
+
 func newSeedRig(t *testing.T) seedRig {
 	t.Helper()
-	s := seedRig{t, apiserver.Start(t), filepath.Join(t.TempDir(), "aether")}
+	s := seedRig{t, servers.Get(t), filepath.Join(t.TempDir(), "aether")}
 	t.Setenv("KUBECONFIG", s.server.Kubeconfig)
 	if err := os.CopyFS(s.chart, os.DirFS("../../../charts/aether")); err != nil {
 		t.Fatal(err)
 	}
-	s.kubectl("", "apply", "--server-side", "-f", "../../../internal/source/crd/gateway-api", "-f", "../../../charts/crds/templates")
-	s.kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
 	s.kubectl("", "create", "namespace", release.Namespace)
 	return s
 }

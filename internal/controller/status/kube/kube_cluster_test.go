@@ -4,6 +4,7 @@ package kube_test
 
 import (
 	"fmt"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ import (
 	"aether.io/aether/internal/controller/status/kube"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/cluster/apiserver"
-	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/must"
 )
 
 const (
@@ -46,25 +47,14 @@ type rig struct {
 	sink   *kube.Sink
 }
 
+var servers = apiserver.Pool{CRDs: true}
+
+func TestMain(m *testing.M) { os.Exit(servers.Run(m)) }
+
 func newRig(t *testing.T) rig {
 	t.Helper()
-	server := apiserver.Start(t)
-	root, err := build.Root(".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, step := range []struct {
-		input string
-		args  []string
-	}{
-		{"", []string{"apply", "--server-side", "-f", root + "/internal/source/crd/gateway-api", "-f", root + "/charts/crds/templates"}},
-		{"", []string{"wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all"}},
-		{route, []string{"create", "-f", "-"}},
-	} {
-		if _, err := server.Kubectl(t.Context(), step.input, step.args...); err != nil {
-			t.Fatal(err)
-		}
-	}
+	server := servers.Get(t)
+	must.Get(server.Kubectl(t.Context(), route, "create", "-f", "-"))(t)
 	scheme := runtime.NewScheme()
 	if err := gatewayv1.Install(scheme); err != nil {
 		t.Fatal(err)

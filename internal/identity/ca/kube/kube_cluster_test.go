@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"log/slog"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -34,9 +35,13 @@ type rig struct {
 	core   coreclient.CoreV1Interface
 }
 
+var servers apiserver.Pool
+
+func TestMain(m *testing.M) { os.Exit(servers.Run(m)) }
+
 func newRig(t *testing.T) rig {
 	t.Helper()
-	server := apiserver.Start(t)
+	server := servers.Get(t)
 	core, err := coreclient.NewForConfig(server.Config)
 	if err != nil {
 		t.Fatal(err)
