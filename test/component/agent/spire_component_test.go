@@ -177,10 +177,8 @@ func (r spireRig) handover(t *testing.T) {
 	closed := func() error { return strict(r.web) }
 	allow("client")
 	r.await(t, "the policy", func() error { return errors.Join(denied(), closed()) })
-	kept := clientIn(r.client, true) // its connection stays with the first Envoy
-	defer kept.CloseIdleConnections()
+	kept := onOneConnection(t, r.client) // it stays with the first Envoy
 	must.NoError(t, r.call(kept))
-	kept.Transport.(*http.Transport).DialContext = refuseToDial
 
 	stop := r.sustain(t, r.request, r.handshake, denied, closed)
 	r.spire.Stop()

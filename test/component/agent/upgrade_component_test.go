@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -53,11 +52,8 @@ func TestUpgrade(t *testing.T) {
 	u.startEnvoy()
 	u.awaitHealth(t, health.Ready, "")
 	u.newPods(t)
-	u.idle, u.tunnel = clientIn(u.client, true), clientIn(u.client, true)
+	u.idle, u.tunnel = onOneConnection(t, u.client), onOneConnection(t, u.client)
 	must.NoError(t, errors.Join(post(u.idle, serviceAddress())(), post(u.tunnel, addressOf(u.web, probePort))()))
-	for _, client := range []*http.Client{u.idle, u.tunnel} {
-		client.Transport.(*http.Transport).DialContext = refuseToDial
-	}
 
 	h2 := clientIn(u.client, true)
 	h2.Transport.(*http.Transport).Protocols = unencryptedHTTP2()
@@ -253,10 +249,6 @@ func (u *upgrade) removal(t *testing.T) {
 	u.exit(t, u.firstDrained)
 	must.NoError(t, handover.Remove(u.config.CNISocket))
 }
-
-var errDial = errors.New("the client opens another connection")
-
-func refuseToDial(context.Context, string, string) (net.Conn, error) { return nil, errDial }
 
 func unencryptedHTTP2() *http.Protocols {
 	p := &http.Protocols{}
