@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -41,10 +42,7 @@ type rig struct {
 
 func envoyBinary(t *testing.T) string {
 	t.Helper()
-	path := os.Getenv("AETHER_ENVOY")
-	if path == "" {
-		t.Fatal("component tests need an Envoy binary: set AETHER_ENVOY to its path")
-	}
+	path := programs.Envoy(t)
 	return path
 }
 

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
@@ -18,6 +17,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -45,7 +45,7 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 	install(released(t, build.FirstRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
 	s := newStandalone(t)
 	// Envoy closes the connections of a replaced listener after the drain time.
-	s.config.Envoy, s.config.Args = os.Getenv("AETHER_ENVOY"), []string{"--drain=10m"}
+	s.config.Envoy, s.config.Args = programs.Envoy(t), []string{"--drain=10m"}
 	in := s.start(t, bin)
 
 	address := fmt.Sprintf("127.0.0.1:%d", fixture.HTTPPort+s.config.Offset)
@@ -67,7 +67,7 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 		expect(conns[host], "healthy.example.com", http.StatusOK)
 	}
 
-	install(current.bin, "aether-controller")
+	install(programs.Dir(t), "aether-controller")
 	must.Get(in.Signal("controller", syscall.SIGTERM))(t)
 	s.addRoute(t, in, "after-upgrade")
 	must.Get(in.Write("admin.yaml", protectedRoute))(t)

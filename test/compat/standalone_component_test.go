@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -65,7 +66,7 @@ func newStandalone(t *testing.T) standalone {
 	t.Cleanup(backend.Close)
 	dir := t.TempDir()
 	s := standalone{dir: dir, certificate: fixture.NewCertificate(t), config: instance.Config{
-		Envoy: fixture.StrictEnvoy(t, os.Getenv("AETHER_ENVOY")), Args: []string{"--drain=0"},
+		Envoy: fixture.StrictEnvoy(t, programs.Envoy(t)), Args: []string{"--drain=0"},
 		Dir: filepath.Join(dir, "manifests"), StateDir: filepath.Join(dir, "state"),
 		Offset: must.Get(freeport.Offset(fixture.HTTPPort, fixture.HTTPSPort))(t),
 	}}

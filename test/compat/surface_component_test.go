@@ -18,8 +18,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/test/cluster/build"
-	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 var record = flag.Bool("record", false, "rewrite testdata from the releases")
@@ -30,19 +30,17 @@ type tree struct {
 	version   string // empty for the tree under test
 }
 
-// current is the tree under test.
-var current = tree{root: "../.."}
+const root = "../.."
 
-func TestMain(m *testing.M) {
-	os.Exit(instance.WithPrograms(os.Getenv("AETHER_ENVOY"), func(bin string) int {
-		current.bin = bin
-		return m.Run()
-	}))
+// current returns the tree under test.
+func current(t *testing.T) tree {
+	t.Helper()
+	return tree{root: root, bin: programs.Dir(t)}
 }
 
 func released(t *testing.T, r build.Release) tree {
 	t.Helper()
-	dir := must.Get(build.Revision(t.Context(), current.root, r.Version, t.Output()))(t)
+	dir := must.Get(build.Revision(t.Context(), root, r.Version, t.Output()))(t)
 	return tree{root: dir, bin: filepath.Join(dir, "bin"), version: r.Version}
 }
 
@@ -126,7 +124,7 @@ func TestReleasedNamesStillExist(t *testing.T) {
 				for _, r := range build.Releases() {
 					write(t, recordPath(r, category), strings.Join(slices.Sorted(maps.Keys(extract(t, released(t, r)))), "\n")+"\n")
 				}
-			} else if err := checkReleasedNames(t, category, extract(t, current)); err != nil {
+			} else if err := checkReleasedNames(t, category, extract(t, current(t))); err != nil {
 				t.Error(err)
 			}
 		})
@@ -137,13 +135,13 @@ func TestRenamedNamesAreDetected(t *testing.T) {
 	changed := tree{root: t.TempDir(), bin: t.TempDir()}
 	rename := strings.NewReplacer(`"imagePullSecrets"`, `"pullSecrets"`, "drainSeconds: 120", "drainSeconds: 12",
 		"drainSeconds:\n", "drain:\n", "default: Gateway\n", "default: Service\n")
-	for _, file := range append(crdFiles(t, current), filepath.Join(current.root, alertsFile),
-		filepath.Join(current.root, valuesSchema), filepath.Join(current.root, valuesFile)) {
-		write(t, filepath.Join(changed.root, must.Get(filepath.Rel(current.root, file))(t)), rename.Replace(string(must.Get(os.ReadFile(file))(t))))
+	for _, file := range append(crdFiles(t, current(t)), filepath.Join(root, alertsFile),
+		filepath.Join(root, valuesSchema), filepath.Join(root, valuesFile)) {
+		write(t, filepath.Join(changed.root, must.Get(filepath.Rel(root, file))(t)), rename.Replace(string(must.Get(os.ReadFile(file))(t))))
 	}
-	for _, program := range current.programs(t) {
+	for _, program := range current(t).programs(t) {
 		path := filepath.Join(changed.bin, program)
-		write(t, path, fmt.Sprintf("#!/bin/sh\n%q \"$@\" | sed s/--effective/--resolved/\n", filepath.Join(current.bin, program)))
+		write(t, path, fmt.Sprintf("#!/bin/sh\n%q \"$@\" | sed s/--effective/--resolved/\n", filepath.Join(current(t).bin, program)))
 		must.NoError(t, os.Chmod(path, 0o700))
 		must.NoError(t, os.MkdirAll(filepath.Join(changed.root, "cmd", program), 0o700))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 // releasedState returns a stopped, degraded instance whose state a release wrote. If the release can rotate
@@ -44,7 +45,7 @@ func testUpgradeKeepsState(t *testing.T, from tree) {
 	}
 	before := stored()
 
-	in := s.start(t, current.bin)
+	in := s.start(t, programs.Dir(t))
 	s.addRoute(t, in, "after-upgrade")
 	// These requests use the same address and ports. They succeed only if the controller restored
 	// the last known good Secret and route, and the quarantine entry.
@@ -68,7 +69,7 @@ func testProxyServesStore(t *testing.T, from tree) {
 	s := releasedState(t, from)
 	// With a controller that never responds, the store is the proxy's only source of configuration.
 	bin := t.TempDir()
-	if out, err := exec.Command("cp", filepath.Join(current.bin, "aetherctl"), filepath.Join(current.bin, "aether-proxy"), bin).CombinedOutput(); err != nil {
+	if out, err := exec.Command("cp", filepath.Join(programs.Dir(t), "aetherctl"), filepath.Join(programs.Dir(t), "aether-proxy"), bin).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	if err := os.WriteFile(filepath.Join(bin, "aether-controller"), []byte("#!/bin/sh\nexec tail -f /dev/null\n"), 0o700); err != nil {

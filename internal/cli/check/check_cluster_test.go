@@ -4,14 +4,12 @@ package check
 
 import (
 	"crypto/x509"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -50,9 +48,6 @@ const (
 func TestChecks(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	compile := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", r.dir, "./cmd/aether-controller", "./cmd/aether-proxy")
-	compile.Dir, compile.Stderr = root, t.Output()
-	must.NoError(r, compile.Run())
 
 	if !r.run("before installation", testPre) {
 		return

@@ -38,6 +38,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -76,7 +77,7 @@ func newRig(t *testing.T) rig {
 	r.client = must.Get(kubernetes.NewForConfig(r.server.Config))(r)
 	r.dir = must.Get(os.MkdirTemp("", "ac"))(r) //nolint:usetesting // Unix socket paths must be short
 	t.Cleanup(func() { _ = os.RemoveAll(r.dir) })
-	r.tree, r.programs = root, r.dir
+	r.tree, r.programs = root, programs.Dir(t)
 	r.streamPort, r.bootstrapPort, r.webhookPort = r.port(), r.port(), r.port()
 	return r
 }
@@ -274,10 +275,8 @@ func (r rig) proxy(p *corev1.Pod, controllerIP string, withEnvoy bool) {
 		}
 		return nil
 	}, wait.Timeout(waitTimeout))
-	if os.Getenv("AETHER_ENVOY") == "" {
-		r.Fatal("AETHER_ENVOY is not set: run make apiserver-test")
-	}
-	r.start(p, os.Getenv("AETHER_ENVOY"), nil, []string{"--config-path", file("envoy.json"), "--concurrency", "1", "--disable-hot-restart"})
+	envoyProgram := programs.Envoy(r)
+	r.start(p, envoyProgram, nil, []string{"--config-path", file("envoy.json"), "--concurrency", "1", "--disable-hot-restart"})
 }
 
 // stub serves a pod's /readyz, for programs that need a node or another release.

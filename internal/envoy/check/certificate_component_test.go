@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"aether.io/aether/test/framework/programs"
 )
 
 // listenerCerts is a listener's key pair, with optional CA certificates for client verification.
@@ -19,10 +21,7 @@ type listenerCerts struct {
 // envoyError validates the certificates with Envoy and returns its error output, or "" on success.
 func envoyError(t *testing.T, all ...listenerCerts) string {
 	t.Helper()
-	binary := os.Getenv("AETHER_ENVOY")
-	if binary == "" {
-		t.Fatal("component tests need an Envoy binary: set AETHER_ENVOY to its path")
-	}
+	binary := programs.Envoy(t)
 	type object = map[string]any
 	inline := func(data []byte) object { return object{"inline_string": string(data)} }
 	var chains []any

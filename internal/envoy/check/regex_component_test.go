@@ -12,16 +12,15 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/programs"
 )
 
 // validate checks a pattern with Envoy under the given RE2 program size limit. It returns Envoy's
 // error output, or "" on success.
 func validate(t *testing.T, pattern string, limit int) string {
 	t.Helper()
-	binary := os.Getenv("AETHER_ENVOY")
-	if binary == "" {
-		t.Fatal("component tests need an Envoy binary: set AETHER_ENVOY to its path")
-	}
+	binary := programs.Envoy(t)
 	quoted, _ := json.Marshal(pattern)
 	config := fmt.Sprintf(`{
   "layered_runtime": {"layers": [{"name": "s", "static_layer": {"re2.max_program_size.error_level": %d}}]},

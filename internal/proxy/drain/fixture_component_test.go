@@ -21,6 +21,7 @@ import (
 
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -59,10 +60,7 @@ type envoy struct {
 
 func startEnvoy(t *testing.T, backend *echo.Server) *envoy {
 	t.Helper()
-	bin := os.Getenv("AETHER_ENVOY")
-	if bin == "" {
-		t.Fatal("this test needs a real Envoy 1.40.0: set AETHER_ENVOY to its path")
-	}
+	bin := programs.Envoy(t)
 	dir, err := os.MkdirTemp("", "ad") //nolint:usetesting // t.TempDir is too long for a socket path
 	if err != nil {
 		t.Fatal(err)

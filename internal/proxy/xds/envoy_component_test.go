@@ -43,6 +43,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/programs"
 )
 
 const bootstrap = `
@@ -139,10 +140,7 @@ func (r *fixture) serve() {
 
 func (r *fixture) startEnvoy() {
 	r.t.Helper()
-	bin := os.Getenv("AETHER_ENVOY")
-	if bin == "" {
-		r.t.Fatal("this test needs a real Envoy 1.40.0: set AETHER_ENVOY to its path")
-	}
+	bin := programs.Envoy(r.t)
 	if err := os.WriteFile(r.dir+"/b.yaml", []byte(strings.ReplaceAll(bootstrap, "DIR", r.dir)), 0o600); err != nil {
 		r.t.Fatal(err)
 	}

@@ -32,6 +32,7 @@ import (
 	"aether.io/aether/internal/proxy/core"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -114,11 +115,9 @@ func (n *node) startAgent() {
 }
 
 func (n *node) startEnvoy() {
-	if os.Getenv("AETHER_ENVOY") == "" {
-		n.t.Fatal("set AETHER_ENVOY to the path of Envoy")
-	}
+	envoyProgram := programs.Envoy(n.t)
 	n.stopEnvoy = start(n.t, func(ctx context.Context) error {
-		cmd := exec.CommandContext(ctx, os.Getenv("AETHER_ENVOY"), "--config-path", n.config.EnvoyBootstrapPath, "--log-level", "error",
+		cmd := exec.CommandContext(ctx, envoyProgram, "--config-path", n.config.EnvoyBootstrapPath, "--log-level", "error",
 			"--concurrency", "1", "--disable-hot-restart", "--drain-time-s", "60", "--drain-strategy", "immediate", "--file-flush-interval-msec", "50")
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = n.t.Output(), n.t.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 		if err := cmd.Run(); ctx.Err() == nil {

@@ -17,18 +17,15 @@ import (
 	"golang.org/x/sys/unix"
 
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
-// agentProgram returns the binary in AETHER_AGENT, or else builds one.
+// agentProgram returns the binary in AETHER_AGENT, or else the one of this tree.
 func agentProgram(t *testing.T) string {
 	if path := os.Getenv("AETHER_AGENT"); path != "" {
 		return path
 	}
-	path := filepath.Join(t.TempDir(), "aether-agent")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, "aether.io/aether/cmd/aether-agent").CombinedOutput(); err != nil {
-		t.Fatalf("build the agent: %v\n%s", err, out)
-	}
-	return path
+	return programs.Path(t, "aether-agent")
 }
 
 // process is a child process that runs until the test ends.
@@ -50,9 +47,7 @@ func startProcess(t *testing.T, program string, args ...string) *process {
 
 // startProcesses starts the agent with the node's configuration, and an Envoy with two workers.
 func (n *node) startProcesses(t *testing.T, program string) (agent, envoy *process) {
-	if os.Getenv("AETHER_ENVOY") == "" {
-		t.Fatal("set AETHER_ENVOY to the path of Envoy")
-	}
+	envoyProgram := programs.Envoy(t)
 	c := n.config
 	var args []string
 	for name, value := range map[string]string{
@@ -68,7 +63,7 @@ func (n *node) startProcesses(t *testing.T, program string) (agent, envoy *proce
 	}
 	agent = startProcess(t, program, args...)
 	n.await(t, "Envoy's bootstrap file", func() error { _, err := os.Stat(c.EnvoyBootstrapPath); return err })
-	return agent, startProcess(t, os.Getenv("AETHER_ENVOY"), "--config-path", c.EnvoyBootstrapPath, "--log-level", "error", "--concurrency", "2", "--disable-hot-restart")
+	return agent, startProcess(t, envoyProgram, "--config-path", c.EnvoyBootstrapPath, "--log-level", "error", "--concurrency", "2", "--disable-hot-restart")
 }
 
 // cpu returns the CPU time of all threads, with a resolution that /proc does not offer.

@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -67,10 +68,7 @@ spec:
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	path := os.Getenv("AETHER_ENVOY")
-	if path == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make component")
-	}
+	path := programs.Envoy(t)
 	r := &rig{
 		server: must.Get(admit.New())(t), port: must.Get(freeport.Offset(0))(t),
 		graph: must.Get(routing.New(routing.Config{ControllerName: "example.com/ours", ReleaseNamespace: "aether-system", Address: "127.0.0.1"}))(t),

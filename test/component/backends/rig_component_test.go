@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -28,18 +29,9 @@ const (
 	waitTimeout = 30 * time.Second
 )
 
-var (
-	binaries string // directory of the built commands
-	envoy    string
-)
-
 func TestMain(m *testing.M) {
 	netns.Main()
-	envoy = os.Getenv("AETHER_ENVOY")
-	os.Exit(instance.WithPrograms(envoy, func(programs string) int {
-		binaries = programs
-		return m.Run()
-	}))
+	os.Exit(m.Run())
 }
 
 // rig is a standalone instance with an HTTP client.
@@ -92,7 +84,7 @@ func start(t *testing.T, files map[string]string, args ...string) *rig {
 		t.Fatal(err)
 	}
 	in, err := instance.Start(t.Context(), instance.Config{
-		Aetherctl: filepath.Join(binaries, "aetherctl"), Envoy: envoy, Dir: dir, StateDir: filepath.Join(work, "state"), Offset: offset, Args: args,
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t), Dir: dir, StateDir: filepath.Join(work, "state"), Offset: offset, Args: args,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -23,24 +23,10 @@ import (
 	"aether.io/aether/test/component/features/probe"
 	"aether.io/aether/test/component/features/stage"
 	"aether.io/aether/test/framework/echo"
-	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/wait"
 )
 
-var (
-	folder   = flag.String("examples", "../../../examples/features", "the examples to run")
-	binaries string // directory of the built commands
-	envoy    string
-)
-
-func TestMain(m *testing.M) {
-	flag.Parse()
-	envoy = os.Getenv("AETHER_ENVOY")
-	os.Exit(instance.WithPrograms(envoy, func(programs string) int {
-		binaries = programs
-		return m.Run()
-	}))
-}
+var folder = flag.String("examples", "../../../examples/features", "the examples to run")
 
 func TestExamples(t *testing.T) {
 	all, err := example.ReadAll(*folder)

@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/component/features/example"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -63,7 +64,7 @@ func startMode(t *testing.T, scopes string) *mode {
 		t.Fatal(err)
 	}
 	m.in, err = instance.Start(t.Context(), instance.Config{
-		Aetherctl: filepath.Join(binaries, "aetherctl"), Envoy: envoy, Dir: dir, StateDir: filepath.Join(work, "state"), Offset: m.offset,
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t), Dir: dir, StateDir: filepath.Join(work, "state"), Offset: m.offset,
 		Args: []string{"--drain", "1s"},
 	})
 	if err != nil {

@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -41,10 +42,7 @@ type rig struct {
 
 func newRig(t *testing.T, server *admit.Server, port int) *rig {
 	t.Helper()
-	path := os.Getenv("AETHER_ENVOY")
-	if path == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make component")
-	}
+	path := programs.Envoy(t)
 	r := &rig{t: t, port: port, client: &http.Client{Timeout: waitTimeout, Transport: &http.Transport{DisableKeepAlives: true}}}
 	r.start(path)
 	backend, err := instance.StartBackend("control", 0)

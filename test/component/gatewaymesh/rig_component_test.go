@@ -42,6 +42,7 @@ import (
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/spireagent"
 	"aether.io/aether/test/framework/wait"
 )
@@ -158,10 +159,7 @@ func (r *rig) startProxy() {
 }
 
 func (r *rig) startEnvoy() {
-	envoy := os.Getenv("AETHER_ENVOY")
-	if envoy == "" {
-		r.t.Fatal("AETHER_ENVOY is not set; run make component")
-	}
+	envoy := programs.Envoy(r.t)
 	r.stopEnvoy = r.background(func(ctx context.Context) error {
 		cmd := exec.CommandContext(ctx, envoy, "--config-path", r.config.EnvoyBootstrapPath, "--log-level", "error", "--concurrency", "2", "--disable-hot-restart")
 		cmd.SysProcAttr, cmd.Stderr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}, r.t.Output()

@@ -26,18 +26,10 @@ import (
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 const example = "../../../examples/features/grpc-route"
-
-var programs string
-
-func TestMain(m *testing.M) {
-	os.Exit(instance.WithPrograms(os.Getenv("AETHER_ENVOY"), func(dir string) int {
-		programs = dir
-		return m.Run()
-	}))
-}
 
 // server identifies itself in its responses.
 type server struct {
@@ -126,7 +118,7 @@ func startGateway(t *testing.T) *gateway {
 	g.offset, err = freeport.Offset(8080, 8443)
 	must.NoError(t, err)
 	g.Instance, err = instance.Start(t.Context(), instance.Config{
-		Aetherctl: filepath.Join(programs, "aetherctl"), Envoy: os.Getenv("AETHER_ENVOY"),
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t),
 		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Offset: g.offset,
 	})
 	must.NoError(t, err)

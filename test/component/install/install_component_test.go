@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 const root = "../../.."
@@ -43,10 +44,7 @@ func install(t *testing.T, tag string) string {
 }
 
 func TestGoInstallWorksOutsideTheCheckout(t *testing.T) {
-	envoy := os.Getenv("AETHER_ENVOY")
-	if envoy == "" {
-		t.Fatal("this test needs a real Envoy: set AETHER_ENVOY to its path")
-	}
+	envoy := programs.Envoy(t)
 	modules, err := exec.Command("go", "env", "GOMODCACHE").Output()
 	must.NoError(t, err)
 	aetherctl, work, cache := install(t, "v0.1.2"), t.TempDir(), t.TempDir()

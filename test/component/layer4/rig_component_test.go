@@ -16,19 +16,11 @@ import (
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
 const timeout = time.Minute
-
-var programs string
-
-func TestMain(m *testing.M) {
-	os.Exit(instance.WithPrograms(os.Getenv("AETHER_ENVOY"), func(dir string) int {
-		programs = dir
-		return m.Run()
-	}))
-}
 
 const common = `---
 {apiVersion: gateway.networking.k8s.io/v1, kind: GatewayClass, metadata: {name: aether}, spec: {controllerName: config.aether.io/gateway-controller}}
@@ -47,7 +39,7 @@ func start(t *testing.T, files map[string]string, offset int) rig {
 		must.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	in, err := instance.Start(t.Context(), instance.Config{
-		Aetherctl: filepath.Join(programs, "aetherctl"), Envoy: os.Getenv("AETHER_ENVOY"),
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t),
 		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Offset: offset, Args: []string{"--drain", "1s"},
 	})
 	must.NoError(t, err)

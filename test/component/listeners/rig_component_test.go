@@ -34,6 +34,7 @@ import (
 	"aether.io/aether/test/framework/admit"
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -60,10 +61,7 @@ func start(t *testing.T, ports ...uint32) *rig {
 // startOn is like start with another bind address. dualStack means that the pod has an IPv6 address.
 func startOn(t *testing.T, address string, dualStack bool, ports ...uint32) *rig {
 	t.Helper()
-	binary := os.Getenv("AETHER_ENVOY")
-	if binary == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make component")
-	}
+	binary := programs.Envoy(t)
 	w := &rig{t: t, offset: freeOffset(t, ports), statuses: map[object.Key]routing.Status{}, lastGood: map[object.Key]object.Object{}, created: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	w.accessLog = filepath.Join(t.TempDir(), "access.log")
 	var err error

@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -60,10 +61,7 @@ type rig struct {
 
 func newRig(t testing.TB, c plan.Config) *rig {
 	t.Helper()
-	program := os.Getenv("AETHER_ENVOY")
-	if program == "" {
-		t.Fatal("set AETHER_ENVOY to the path of an Envoy binary")
-	}
+	program := programs.Envoy(t)
 	c.Node = node
 	r := &rig{t: t, dir: t.TempDir(), planner: plan.New(c), slot: c.Slot, ca: keypair.Authority(t, "mesh", nil)}
 	log, err := os.Create(filepath.Join(t.TempDir(), "envoy.log"))

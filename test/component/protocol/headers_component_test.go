@@ -15,7 +15,7 @@ import (
 const redirectFilter = "filters: [{type: RequestRedirect, requestRedirect: {scheme: https}}]"
 
 func TestUnderscoreSetting(t *testing.T) {
-	g := rigs["Single"].newGateway(t, "", startEcho(t).Port)
+	g := shared(t, "Single").newGateway(t, "", startEcho(t).Port)
 	g.put(t, "routes", routeManifest("HTTPRoute", "eu", "", "{matches: [{headers: [{name: shop_region, value: eu}]}], "+redirectFilter+"}"))
 	if resp, seen := g.get(t, "/", "shop_region: eu"); resp.StatusCode != http.StatusOK || seen.Headers["shop_region"] != nil {
 		t.Errorf("by default: got %s, the backend saw %v", resp.Status, seen.Headers)
@@ -37,7 +37,7 @@ func TestUnderscoreSetting(t *testing.T) {
 }
 
 func TestRequestHeaderLimitCanBeRaised(t *testing.T) {
-	g := rigs["Single"].newGateway(t, "", serveHTTP(t, func(http.ResponseWriter, *http.Request) {}))
+	g := shared(t, "Single").newGateway(t, "", serveHTTP(t, func(http.ResponseWriter, *http.Request) {}))
 	served := func(h2 bool, count, size int) bool {
 		req, _ := http.NewRequest(http.MethodGet, "http://"+g.address(), http.NoBody)
 		for i := range count {
@@ -89,7 +89,7 @@ func TestUnmatchableAgreesWithEnvoy(t *testing.T) {
 			TrustedHops: 1, Settings: hcm.Settings{Underscores: hcm.AllowUnderscores, Upgrades: []string{"DERP"}},
 		},
 	} {
-		g := rigs["Single"].newGateway(t, clients, startEcho(t).Port)
+		g := shared(t, "Single").newGateway(t, clients, startEcho(t).Port)
 		g.put(t, "routes", routeManifest("HTTPRoute", "headers", "", "{matches: ["+strings.Join(matches, ", ")+"], "+redirectFilter+"}"))
 		for i, lines := range headers {
 			c, r := g.dial(t)
@@ -110,7 +110,7 @@ func TestUnmatchableAgreesWithEnvoy(t *testing.T) {
 }
 
 func TestHopByHopChangesAreIgnored(t *testing.T) {
-	g := rigs["Single"].newGateway(t, "", startEcho(t).Port)
+	g := shared(t, "Single").newGateway(t, "", startEcho(t).Port)
 	const change = "{add: [{name: Connection, value: keep-alive}], set: [{name: Keep-Alive, value: max=9}, {name: X-Kept, value: a}]}"
 	g.put(t, "routes", routeManifest("HTTPRoute", "feed", "a.example", "{filters: [{type: RequestHeaderModifier, requestHeaderModifier: "+change+
 		"}, {type: ResponseHeaderModifier, responseHeaderModifier: "+change+"}], "+toBackend+"}"))

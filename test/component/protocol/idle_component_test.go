@@ -65,8 +65,8 @@ func (g *testGateway) startQuiet(t *testing.T, host, path string, silence time.D
 func testQuietStreams(t *testing.T, clients string, silence time.Duration) {
 	backend := quietBackend(t, silence)
 	var checks []func()
-	for _, w := range rigs {
-		g := w.newGateway(t, clients, backend)
+	for _, scopes := range scopeModes {
+		g := shared(t, scopes).newGateway(t, clients, backend)
 		routes := routeManifest("GRPCRoute", "grpc", "grpc.example", "{"+toBackend+"}")
 		finishes := map[string]bool{"default.example": false, "LONG.example": true, "x.zero.example": true}
 		for name, timeouts := range map[string]string{
@@ -97,14 +97,14 @@ func TestRouteTimeoutOverridesStreamIdleTimeout(t *testing.T) {
 func TestShortRouteTimeoutSparesQuietWebSockets(t *testing.T) {
 	t.Parallel()
 	const silence = 4 * time.Second
-	g := rigs["Single"].newGateway(t, "", quietBackend(t, silence))
+	g := shared(t, "Single").newGateway(t, "", quietBackend(t, silence))
 	g.put(t, "routes", routeManifest("HTTPRoute", "short", "a.example", "{timeouts: {request: 2s}, "+toBackend+"}"))
 	g.startQuiet(t, "a.example", "/socket", silence, true)()
 }
 
 func TestIdleConnectionIsClosed(t *testing.T) {
 	t.Parallel()
-	_, r := rigs["Single"].newGateway(t, "idleTimeoutSeconds: 1", startEcho(t).Port).dial(t)
+	_, r := shared(t, "Single").newGateway(t, "idleTimeoutSeconds: 1", startEcho(t).Port).dial(t)
 	if _, err := io.ReadAll(r); err != nil {
 		t.Errorf("want the proxy to close the connection, got %v", err)
 	}

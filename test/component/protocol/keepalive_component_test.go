@@ -36,7 +36,7 @@ func (g *testGateway) keepaliveMinutes(t *testing.T) int64 {
 }
 
 func TestTCPKeepaliveChangesOnALiveGateway(t *testing.T) {
-	g := rigs["PerHost"].newGateway(t, "", startEcho(t).Port)
+	g := shared(t, "PerHost").newGateway(t, "", startEcho(t).Port)
 	for _, step := range []struct {
 		clients string
 		minutes int64

@@ -8,13 +8,11 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -25,6 +23,8 @@ import (
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 // waitTimeout limits each wait in a test.
@@ -36,45 +36,34 @@ type rig struct {
 	offset int
 }
 
-// rigs holds one instance per routeScopes mode. TestMain starts and stops them.
-var rigs = map[string]*rig{}
+// scopeModes are the values of routeScopes.
+var scopeModes = []string{"Single", "PerHost"}
 
-func TestMain(m *testing.M) {
-	code, err := run(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+// running holds the instances by routeScopes mode. The first test that needs one starts it, and TestMain stops it.
+var running struct {
+	sync.Mutex
+	rigs map[string]*rig
+	dir  string
 }
 
-func run(m *testing.M) (int, error) {
-	envoy := os.Getenv("AETHER_ENVOY")
-	if envoy == "" {
-		return 1, errors.New("AETHER_ENVOY is not set: run make component")
+func TestMain(m *testing.M) {
+	running.rigs, running.dir = map[string]*rig{}, must.OrPanic(os.MkdirTemp("", "aether-protocol-"))
+	defer os.RemoveAll(running.dir)
+	m.Run()
+	for _, w := range running.rigs {
+		_ = w.in.Stop()
 	}
-	work, err := os.MkdirTemp("", "aether-protocol-")
-	if err != nil {
-		return 1, err
+}
+
+// shared returns the instance with the given routeScopes.
+func shared(t testing.TB, scopes string) *rig {
+	t.Helper()
+	running.Lock()
+	defer running.Unlock()
+	if running.rigs[scopes] == nil {
+		running.rigs[scopes] = must.Get(start(filepath.Join(running.dir, scopes), programs.Path(t, "aetherctl"), programs.Envoy(t), scopes))(t)
 	}
-	defer os.RemoveAll(work)
-	out, err := exec.Command("go", "build", "-o", filepath.Join(work, "bin")+"/", "aether.io/aether/cmd/...").CombinedOutput()
-	if err != nil {
-		return 1, fmt.Errorf("build the commands: %w\n%s", err, out)
-	}
-	defer func() {
-		for _, w := range rigs {
-			_ = w.in.Stop()
-		}
-	}()
-	for _, scopes := range []string{"Single", "PerHost"} {
-		w, err := start(filepath.Join(work, scopes), filepath.Join(work, "bin", "aetherctl"), envoy, scopes)
-		if err != nil {
-			return 1, err
-		}
-		rigs[scopes] = w
-	}
-	return m.Run(), nil
+	return running.rigs[scopes]
 }
 
 const gateway = `apiVersion: config.aether.io/v1
@@ -119,8 +108,8 @@ func start(dir, aetherctl, envoy, scopes string) (*rig, error) {
 // inBothModes runs a test once per routeScopes mode.
 func inBothModes(t *testing.T, test func(t *testing.T, w *rig)) {
 	t.Helper()
-	for _, scopes := range []string{"Single", "PerHost"} {
-		t.Run(scopes, func(t *testing.T) { test(t, rigs[scopes]) })
+	for _, scopes := range scopeModes {
+		t.Run(scopes, func(t *testing.T) { test(t, shared(t, scopes)) })
 	}
 }
 

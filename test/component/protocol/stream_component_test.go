@@ -147,7 +147,7 @@ func TestBodiesAreStreamedInBothDirections(t *testing.T) {
 
 // Envoy's default route timeout of 15 seconds must not apply to Aether's routes.
 func TestResponseMayExceedEnvoyDefaultTimeout(t *testing.T) {
-	w := rigs["PerHost"]
+	w := shared(t, "PerHost")
 	w.route(t, "poll.example.com", startEcho(t).Port, "")
 	resp, body, err := w.roundTrip(t, "GET / HTTP/1.1\r\nHost: poll.example.com\r\nEcho-Delay: 16s\r\n\r\n")
 	if err != nil || resp.StatusCode != http.StatusOK {

@@ -75,7 +75,7 @@ func TestDeclinedUpgradeOpensNoTunnel(t *testing.T) {
 		"advertised":          "HTTP/1.1 426 Upgrade Required\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n",
 	} {
 		b := startRaw(t, respondWith(response))
-		g := rigs["Single"].newGateway(t, "upgrades: [SPDY/3.1], streamIdleTimeoutSeconds: 2", b.port)
+		g := shared(t, "Single").newGateway(t, "upgrades: [SPDY/3.1], streamIdleTimeoutSeconds: 2", b.port)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c, r := g.dial(t)

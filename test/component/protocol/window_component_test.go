@@ -39,7 +39,7 @@ func (g *testGateway) windowsKiB(t *testing.T) (windows [2]uint32) {
 }
 
 func TestAdvertisedHTTP2Windows(t *testing.T) {
-	g := rigs["Single"].newGateway(t, "", startEcho(t).Port)
+	g := shared(t, "Single").newGateway(t, "", startEcho(t).Port)
 	if got, want := g.windowsKiB(t), [2]uint32{1024, 16384}; got != want {
 		t.Errorf("by default: got %v KiB, want %v", got, want)
 	}
@@ -66,7 +66,7 @@ func BenchmarkUpload(b *testing.B) {
 		{"HTTP2-64KiB", "http2: {streamWindowKiB: 64, connectionWindowKiB: 1024}", true},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			g := rigs["Single"].newGateway(b, c.clients, backend.Listener.Addr().(*net.TCPAddr).Port)
+			g := shared(b, "Single").newGateway(b, c.clients, backend.Listener.Addr().(*net.TCPAddr).Port)
 			url := "http://" + startDelayRelay(b, g.address(), 40*time.Millisecond)
 			for b.Loop() {
 				resp, err := plainClient(b, c.h2).Post(url, "application/octet-stream", bytes.NewReader(body))

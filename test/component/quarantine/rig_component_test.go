@@ -55,6 +55,7 @@ import (
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -171,10 +172,7 @@ var (
 // start wires controller and proxy over real mutual TLS, and starts an Envoy.
 func start(t *testing.T) *rig {
 	t.Helper()
-	path := os.Getenv("AETHER_ENVOY")
-	if path == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make component")
-	}
+	path := programs.Envoy(t)
 	r := &rig{
 		t: t, dir: t.TempDir(), statuses: &statusSink{docs: map[object.Key]status.Document{}}, objects: map[object.Key]object.Object{},
 		client: &http.Client{Timeout: 5 * time.Second},

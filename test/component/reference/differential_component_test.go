@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/test/framework/dataplane"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -61,10 +62,7 @@ type rig struct {
 // newRig starts the backends and Envoy.
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	path := os.Getenv("AETHER_ENVOY")
-	if path == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make component")
-	}
+	path := programs.Envoy(t)
 	addresses, port := startBackends(t, backends)
 	ports := make([]int, 1+2*slots*portsPerSet)
 	for i := range ports {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -92,7 +93,7 @@ func TestASyntaxErrorInAnAuthPolicyClosesItsTargets(t *testing.T) {
 func (w *rig) reportsWithoutSecrets(message string) {
 	w.t.Helper()
 	run := func(args ...string) string {
-		out, _ := exec.CommandContext(w.t.Context(), filepath.Join(binaries, "aetherctl"), append(args, "--state-dir", w.State.Root())...).CombinedOutput()
+		out, _ := exec.CommandContext(w.t.Context(), programs.Path(w.t, "aetherctl"), append(args, "--state-dir", w.State.Root())...).CombinedOutput()
 		return string(out)
 	}
 	var status string

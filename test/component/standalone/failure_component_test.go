@@ -20,6 +20,7 @@ import (
 
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -76,7 +77,7 @@ func TestInstanceStartsAndServesWithFullDisk(t *testing.T) {
 	w.waitForResponse("two.example.com", http.StatusOK, "a")
 	wait.Contains(w.t, "position.json", func() string { return w.aetherctl("status") })
 	wait.Contains(w.t, "position.json", w.Output)
-	for _, program := range []string{"aether-controller", "aether-proxy", filepath.Base(envoy)} {
+	for _, program := range []string{"aether-controller", "aether-proxy", filepath.Base(programs.Envoy(t))} {
 		w.kill(program)
 		name := "after-" + program
 		w.write(name+".yaml", route(name, "a"))
@@ -158,7 +159,7 @@ func TestCrashLoopingEnvoyIsReportedRepeatedly(t *testing.T) {
 	if err := os.WriteFile(bad, []byte("#!/bin/sh\necho 'cannot run on this machine' >&2\nexit 3\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(filepath.Join(binaries, "aetherctl"), "standalone", dir, "--state-dir", filepath.Join(t.TempDir(), "state"), "--envoy", bad)
+	cmd := exec.Command(programs.Path(t, "aetherctl"), "standalone", dir, "--state-dir", filepath.Join(t.TempDir(), "state"), "--envoy", bad)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -239,7 +240,7 @@ func TestInvalidControllerFlagsStopInstance(t *testing.T) {
 	work := t.TempDir()
 	for _, flag := range []string{"--no-such-flag", "--trace-sample-rate=7"} {
 		ctx, cancel := context.WithTimeout(t.Context(), instance.StartTimeout)
-		out, err := exec.CommandContext(ctx, filepath.Join(binaries, "aetherctl"), "standalone", t.TempDir(), "--state-dir", filepath.Join(work, "state"), "--envoy", envoy, "--controller-flag="+flag).CombinedOutput()
+		out, err := exec.CommandContext(ctx, programs.Path(t, "aetherctl"), "standalone", t.TempDir(), "--state-dir", filepath.Join(work, "state"), "--envoy", programs.Envoy(t), "--controller-flag="+flag).CombinedOutput()
 		if code := (*exec.ExitError)(nil); !errors.As(err, &code) || code.ExitCode() != 1 || ctx.Err() != nil {
 			t.Errorf("%s: %v\n%s", flag, err, out)
 		}

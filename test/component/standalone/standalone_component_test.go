@@ -22,6 +22,7 @@ import (
 
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -29,19 +30,6 @@ const (
 	port        = 8080
 	waitTimeout = 30 * time.Second
 )
-
-var (
-	binaries string // directory of the built commands
-	envoy    string
-)
-
-func TestMain(m *testing.M) {
-	envoy = os.Getenv("AETHER_ENVOY")
-	os.Exit(instance.WithPrograms(envoy, func(programs string) int {
-		binaries = programs
-		return m.Run()
-	}))
-}
 
 // rig is a standalone instance with an HTTP client.
 type rig struct {
@@ -72,7 +60,7 @@ func startIn(t *testing.T, dir, state string, files map[string]string, args ...s
 		t.Fatal(err)
 	}
 	in, err := instance.Start(t.Context(), instance.Config{
-		Aetherctl: filepath.Join(binaries, "aetherctl"), Envoy: envoy, Dir: dir, StateDir: state, Offset: offset, Args: args,
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t), Dir: dir, StateDir: state, Offset: offset, Args: args,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +147,7 @@ func (w *rig) write(name, text string) {
 // aetherctl runs the command against the instance.
 func (w *rig) aetherctl(args ...string) string {
 	w.t.Helper()
-	out, err := exec.Command(filepath.Join(binaries, "aetherctl"), append(args, "--state-dir", w.State.Root())...).CombinedOutput()
+	out, err := exec.Command(programs.Path(w.t, "aetherctl"), append(args, "--state-dir", w.State.Root())...).CombinedOutput()
 	if err != nil {
 		w.t.Fatalf("aetherctl %v: %v\n%s", args, err, out)
 	}
@@ -342,7 +330,7 @@ func TestTwoInstancesDoNotDisturbEachOther(t *testing.T) {
 
 func TestStateDirectoryIsLocked(t *testing.T) {
 	w := start(t, map[string]string{"gateway.yaml": gateway})
-	out, err := exec.Command(filepath.Join(binaries, "aetherctl"), "standalone", w.Dir, "--state-dir", w.State.Root(), "--envoy", envoy).CombinedOutput()
+	out, err := exec.Command(programs.Path(t, "aetherctl"), "standalone", w.Dir, "--state-dir", w.State.Root(), "--envoy", programs.Envoy(t)).CombinedOutput()
 	if err == nil || !bytes.Contains(out, []byte("another instance runs on this state directory")) {
 		t.Fatalf("got %v\n%s", err, out)
 	}

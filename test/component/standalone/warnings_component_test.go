@@ -5,10 +5,10 @@ package standalone_test
 import (
 	"net/http"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -23,7 +23,7 @@ func TestUnsupportedConfigurationFailsTheStatusCheck(t *testing.T) {
 	check := func(passes bool, want string, args ...string) {
 		t.Helper()
 		wait.For(w.t, "status --check shows "+want, func() error {
-			out, err := exec.Command(filepath.Join(binaries, "aetherctl"), append([]string{"status", "--check", "--state-dir", w.State.Root()}, args...)...).CombinedOutput()
+			out, err := exec.Command(programs.Path(t, "aetherctl"), append([]string{"status", "--check", "--state-dir", w.State.Root()}, args...)...).CombinedOutput()
 			return wait.Expect((err == nil) == passes && strings.Contains(string(out), want), "got %s", out)
 		})
 	}

@@ -14,24 +14,12 @@ import (
 	"aether.io/aether/test/framework/collector"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/programs"
 )
 
 const (
 	port = 8080
 )
-
-var (
-	binaries string // directory of the built commands
-	envoy    string
-)
-
-func TestMain(m *testing.M) {
-	envoy = os.Getenv("AETHER_ENVOY")
-	os.Exit(instance.WithPrograms(envoy, func(programs string) int {
-		binaries = programs
-		return m.Run()
-	}))
-}
 
 const gateway = `
 apiVersion: gateway.networking.k8s.io/v1
@@ -69,7 +57,7 @@ func start(t *testing.T, endpoint string, files map[string]string, flags ...stri
 		args = append(args, "--controller-flag="+f)
 	}
 	in, err := instance.Start(t.Context(), instance.Config{
-		Aetherctl: filepath.Join(binaries, "aetherctl"), Envoy: envoy, Dir: dir, StateDir: filepath.Join(work, "state"), Offset: offset, Args: args,
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t), Dir: dir, StateDir: filepath.Join(work, "state"), Offset: offset, Args: args,
 	})
 	if err != nil {
 		t.Fatal(err)

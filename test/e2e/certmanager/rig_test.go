@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -44,10 +45,7 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	envoy := os.Getenv("AETHER_ENVOY")
-	if envoy == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make cert-manager-test")
-	}
+	envoy := programs.Envoy(t)
 	r := &rig{t: t}
 	var err error
 	r.cache, err = build.Cache()

@@ -38,7 +38,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/test/cluster/apiserver"
+	"aether.io/aether/test/framework/programs"
 )
 
 const (
@@ -53,8 +53,7 @@ const (
 // identity runs "aetherctl identity" and returns its standard output and standard error.
 func (r *rig) identity(args ...string) (out, errOut string) {
 	r.Helper()
-	built, _ := programs()
-	cmd := exec.CommandContext(r.Context(), filepath.Join(built, "aetherctl"), slices.Concat([]string{"identity"}, args, []string{"--kubeconfig", r.server.Kubeconfig})...)
+	cmd := exec.CommandContext(r.Context(), programs.Path(r, "aetherctl"), slices.Concat([]string{"identity"}, args, []string{"--kubeconfig", r.server.Kubeconfig})...)
 	var warnings strings.Builder
 	cmd.Stderr = &warnings
 	text, err := cmd.Output()
@@ -290,7 +289,7 @@ func checkRestartKeepsDenials(r *rig, agent *agentClient) {
 
 func TestConcurrentDenialsAreAllStored(t *testing.T) {
 	t.Parallel()
-	r := newEmptyRig(t, apiserver.Start(t))
+	r := newEmptyRig(t, servers.Get(t))
 	r.kubectl("{apiVersion: v1, kind: Namespace, metadata: {name: aether-system}}\n"+releaseService, "create", "-f", "-")
 	var want, got []string
 	var commands sync.WaitGroup

@@ -27,8 +27,8 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"aether.io/aether/test/cluster/apiserver"
-	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -60,14 +60,7 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	t.Parallel()
-	root, err := build.Root(".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := newEmptyRig(t, apiserver.Start(t))
-	r.kubectl("", "apply", "--server-side", "-f", root+"/internal/source/crd/gateway-api", "-f", root+"/charts/crds/templates")
-	r.kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
-	return r
+	return newEmptyRig(t, servers.Get(t))
 }
 
 // newEmptyRig returns a rig for a server without CRDs.
@@ -86,15 +79,6 @@ func newEmptyRig(t *testing.T, server *apiserver.Server) *rig {
 	t.Cleanup(r.client.CloseIdleConnections)
 	r.stream, r.boot = r.port(), r.port()
 	r.serveBackend()
-	built, err := programs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{controllerProgram, proxyProgram} {
-		if err := os.Link(filepath.Join(built, name), filepath.Join(dir, name)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	return r
 }
 
@@ -104,33 +88,9 @@ const (
 	proxyProgram      = "aether-proxy"
 )
 
-// programs builds the binaries once for all rigs and returns their directory, which TestMain removes.
-var programs = sync.OnceValues(func() (dir string, err error) {
-	root, err := build.Root(".")
-	if err != nil {
-		return "", err
-	}
-	if dir, err = os.MkdirTemp("", "ak"); err != nil {
-		return "", err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", dir, "./cmd/"+controllerProgram, "./cmd/"+proxyProgram, "./cmd/aetherctl")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return dir, fmt.Errorf("build: %w\n%s", err, out)
-	}
-	return dir, nil
-})
+var servers = apiserver.Pool{CRDs: true}
 
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if rigs.Load() > 0 {
-		dir, _ := programs()
-		_ = os.RemoveAll(dir)
-	}
-	os.Exit(code)
-}
+func TestMain(m *testing.M) { os.Exit(servers.Run(m)) }
 
 func (r *rig) kubectl(input string, args ...string) string {
 	r.Helper()
@@ -206,7 +166,7 @@ func terminate(cmd *exec.Cmd) {
 
 func (r *rig) startController(args ...string) *exec.Cmd {
 	r.Helper()
-	return r.start(filepath.Join(r.dir, controllerProgram), append([]string{
+	return r.start(programs.Path(r, controllerProgram), append([]string{
 		"--kubeconfig=" + r.server.Kubeconfig, "--release-namespace=" + namespace, "--bind=" + r.address,
 		"--discovery-bind=" + r.address, "--discovery-port=" + strconv.Itoa(r.stream), "--discovery-bootstrap-port=" + strconv.Itoa(r.boot),
 		"--inspect-port=" + strconv.Itoa(r.port()),
@@ -250,17 +210,14 @@ func (r *rig) startProxy(pod string, args ...string) (stop func()) {
 			r.Fatal(err)
 		}
 	}
-	proxy := r.start(filepath.Join(r.dir, proxyProgram), append(args,
+	proxy := r.start(programs.Path(r, proxyProgram), append(args,
 		"--discovery-endpoint=https://"+r.at(r.stream), "--discovery-bootstrap-endpoint=https://"+r.at(r.boot),
 		"--discovery-sa-token-path="+file("token", token.Status.Token), "--discovery-ca-bundle-path="+file("ca.crt", bundle),
 		"--discovery-server-id=spiffe://cluster.local/ns/"+namespace+"/sa/aether-controller", "--proxy-id="+pod, "--scope=shared",
 		"--xds-socket="+filepath.Join(r.dir, "xds.sock"), "--envoy-admin-socket="+filepath.Join(r.dir, "admin.sock"),
 		"--envoy-bootstrap="+bootstrap, "--last-good-dir="+filepath.Join(r.dir, "last-good"), "--inspect-socket="+filepath.Join(r.dir, "inspect.sock"))...)
 	r.eventually("Envoy's bootstrap", func(context.Context) bool { _, err := os.Stat(bootstrap); return err == nil })
-	program := os.Getenv("AETHER_ENVOY")
-	if program == "" {
-		r.Fatal("AETHER_ENVOY is not set: run make apiserver-test")
-	}
+	program := programs.Envoy(r)
 	envoy := r.start(program, "--config-path", r.amend(bootstrap), "--log-level", "info", "--concurrency", "1", "--disable-hot-restart")
 	return func() { terminate(envoy); terminate(proxy) }
 }

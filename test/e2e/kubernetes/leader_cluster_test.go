@@ -16,6 +16,7 @@ import (
 
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/framework/audit"
+	"aether.io/aether/test/framework/programs"
 )
 
 // replica is one controller process. Its unique executable name identifies its writes in the audit
@@ -33,7 +34,7 @@ type replica struct {
 func (r *rig) startReplica(name string, args ...string) *replica {
 	r.Helper()
 	program := filepath.Join(r.dir, name)
-	if err := os.Link(filepath.Join(r.dir, controllerProgram), program); err != nil {
+	if err := os.Symlink(programs.Path(r, controllerProgram), program); err != nil {
 		r.Fatal(err)
 	}
 	c := &replica{rig: r, name: name, stream: r.port(), boot: r.port(), metrics: r.port(), health: r.port(), inspect: r.port()}
@@ -224,7 +225,7 @@ func (r *rig) checkBootstrapRejected(c *replica) {
 		r.Fatal(err)
 	}
 	dir := filepath.Join(r.dir, "bad")
-	r.start(filepath.Join(r.dir, proxyProgram),
+	r.start(programs.Path(r, proxyProgram),
 		"--discovery-endpoint=https://"+r.at(c.stream), "--discovery-bootstrap-endpoint=https://"+r.at(c.boot),
 		"--discovery-sa-token-path="+file, "--discovery-ca-bundle-path="+filepath.Join(r.dir, "ca.crt"),
 		"--discovery-server-id=spiffe://cluster.local/ns/"+namespace+"/sa/aether-controller", "--proxy-id=nobody", "--scope=shared",

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -27,6 +26,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -39,7 +39,7 @@ var (
 // unrelated ConfigMaps and Secrets at startup and after a relist. Run it with -benchtime=1x.
 func BenchmarkUnrelatedObjects(b *testing.B) {
 	rigs.Add(1) // makes TestMain remove the programs
-	program := filepath.Join(must.Get(programs())(b), controllerProgram)
+	program := programs.Path(b, controllerProgram)
 	for name, start := range map[string]func(testing.TB) *apiserver.Server{"List": apiserver.StartOldest, "WatchList": apiserver.Start} {
 		b.Run(name, func(b *testing.B) {
 			server := start(b)

@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/monitoring"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 var (
@@ -79,11 +80,6 @@ func unexported(queries []string, pages map[string]string) (missing []string) {
 // The agent's host directories are in the rig's directory.
 func (r *rig) startMeshPrograms() (registrar, agent int) {
 	r.Helper()
-	compile := exec.CommandContext(r.Context(), "go", "build", "-buildvcs=false", "-o", r.dir, "./cmd/aether-registrar", "./cmd/aether-agent")
-	compile.Dir = must.Get(build.Root("."))(r)
-	if out, err := compile.CombinedOutput(); err != nil {
-		r.Fatalf("build: %v\n%s", err, out)
-	}
 	host := filepath.Join(r.dir, "host")
 	if err := os.Mkdir(host, 0o700); err != nil {
 		r.Fatal(err)
@@ -98,7 +94,7 @@ func (r *rig) startMeshPrograms() (registrar, agent int) {
 	}
 	registrar, agent = r.port(), r.port()
 	stream := r.at(r.port())
-	r.start(filepath.Join(r.dir, "aether-registrar"), append(common(registrar), "--kubeconfig="+r.server.Kubeconfig, "--grpc-address="+stream, "--pod-name=registrar")...)
+	r.start(programs.Path(r, "aether-registrar"), append(common(registrar), "--kubeconfig="+r.server.Kubeconfig, "--grpc-address="+stream, "--pod-name=registrar")...)
 	args := append(common(agent), "--pod-name=agent", "--node-name=node", "--registrar-address="+stream)
 	for _, flag := range []string{"mounted-registry-dir", "cni-bin-dir", "cni-conf-dir", "netns-dir"} {
 		args = append(args, "--"+flag+"="+host)
@@ -106,7 +102,7 @@ func (r *rig) startMeshPrograms() (registrar, agent int) {
 	for _, flag := range []string{"cni-socket", "cni-plugin", "mesh-config", "xds-socket", "envoy-admin-socket", "envoy-bootstrap", "last-good-dir"} {
 		args = append(args, "--"+flag+"="+filepath.Join(host, flag))
 	}
-	r.start(filepath.Join(r.dir, "aether-agent"), args...)
+	r.start(programs.Path(r, "aether-agent"), args...)
 	return registrar, agent
 }
 

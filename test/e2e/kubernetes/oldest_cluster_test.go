@@ -32,6 +32,7 @@ import (
 	"aether.io/aether/test/framework/audit"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 // grantedObjects is a Gateway and a route in namespace edge, with their certificate and backend in
@@ -167,7 +168,7 @@ func TestOldestKubernetesAndGatewayAPI(t *testing.T) {
 
 func analyzeCluster(t testing.TB, server *apiserver.Server) *exec.Cmd {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(must.Get(programs())(t), "aetherctl"),
+	cmd := exec.CommandContext(t.Context(), programs.Path(t, "aetherctl"),
 		"analyze", "-A", "--fail-on=never", "--otel-enabled=false", "--kubeconfig", server.Kubeconfig)
 	cmd.Stderr = t.Output()
 	return cmd

@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/programs"
 )
 
 // forwarder simulates the discovery Service. It forwards TCP connections to a controller replica that the
@@ -96,7 +97,7 @@ func (r *rig) forProxy(stream, boot int) *rig {
 		r.Fatal(err)
 	}
 	r.Cleanup(func() { _ = os.RemoveAll(dir) })
-	if err := os.Link(filepath.Join(r.dir, proxyProgram), filepath.Join(dir, proxyProgram)); err != nil {
+	if err := os.Symlink(programs.Path(r, proxyProgram), filepath.Join(dir, proxyProgram)); err != nil {
 		r.Fatal(err)
 	}
 	other := *r

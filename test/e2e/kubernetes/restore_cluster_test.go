@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/test/cluster/apiserver"
-	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/programs"
 )
 
 // controllerPod exists because aetherctl finds controllers by listing their pods.
@@ -58,19 +58,10 @@ func (r *rig) advance(name string) {
 	}
 }
 
-// aetherctl builds aetherctl and returns a function that runs it against the API server.
+// aetherctl returns a function that runs aetherctl against the API server.
 func (r *rig) aetherctl() func(args ...string) (string, error) {
 	r.Helper()
-	root, err := build.Root(".")
-	if err != nil {
-		r.Fatal(err)
-	}
-	program := filepath.Join(r.dir, "aetherctl")
-	cmd := exec.CommandContext(r.Context(), "go", "build", "-buildvcs=false", "-o", program, "./cmd/aetherctl")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		r.Fatalf("build aetherctl: %v\n%s", err, out)
-	}
+	program := programs.Path(r, "aetherctl")
 	return func(args ...string) (string, error) {
 		out, err := exec.CommandContext(r.Context(), program, append(args, "--kubeconfig="+r.server.Kubeconfig)...).CombinedOutput()
 		return string(out), err

@@ -29,6 +29,7 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	sourcekube "aether.io/aether/internal/source/kube"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/programs"
 )
 
 const offlineClient = "client " + namespace + "/offline"
@@ -89,7 +90,7 @@ endpoints: [{addresses: [%[4]q], targetRef: {kind: Pod, namespace: %[2]s, name: 
 func (r *rotationRig) run(c *replica) {
 	pod := *r.rig
 	pod.env = []string{"POD_NAME=" + c.name}
-	c.cmd = pod.start(filepath.Join(r.dir, controllerProgram), append([]string{
+	c.cmd = pod.start(programs.Path(r, controllerProgram), append([]string{
 		"--discovery-ca-mode=" + r.mode,
 		"--kubeconfig=" + r.server.Kubeconfig, "--release-namespace=" + namespace, "--bind=" + r.address,
 		"--discovery-bind=" + r.address, "--discovery-port=" + strconv.Itoa(c.stream), "--discovery-bootstrap-port=" + strconv.Itoa(c.boot),

@@ -5,7 +5,6 @@ package kubernetes_test
 import (
 	"context"
 	"os"
-	"os/exec"
 	"slices"
 	"testing"
 
@@ -13,7 +12,7 @@ import (
 
 	"aether.io/aether/test/bench/kube"
 	benchrig "aether.io/aether/test/bench/rig"
-	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -23,7 +22,7 @@ const (
 	maxGatewayWrites = 200  // limit on status writes to their Gateway
 )
 
-// system builds the binaries and runs them against a new API server.
+// system runs the binaries against a new API server.
 func system(t *testing.T) *benchrig.Rig {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "as") //nolint:usetesting // Unix socket paths must be short
@@ -31,20 +30,7 @@ func system(t *testing.T) *benchrig.Rig {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	root, err := build.Root(".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", dir, "./cmd/aether-controller", "./cmd/aether-proxy")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
-	envoy := os.Getenv("AETHER_ENVOY")
-	if envoy == "" {
-		t.Fatal("AETHER_ENVOY is not set: run make apiserver-test")
-	}
-	r, err := benchrig.Start(t.Context(), benchrig.Config{Programs: dir, Envoy: envoy, Dir: dir})
+	r, err := benchrig.Start(t.Context(), benchrig.Config{Programs: programs.Dir(t), Envoy: programs.Envoy(t), Dir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}

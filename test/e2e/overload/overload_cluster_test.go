@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -68,15 +69,6 @@ ports: [{port: %d}]
 endpoints: [{addresses: [127.0.0.1]}]
 `
 
-var programs string // directory of the built commands
-
-func TestMain(m *testing.M) {
-	os.Exit(instance.WithPrograms(os.Getenv("AETHER_ENVOY"), func(dir string) int {
-		programs = dir
-		return m.Run()
-	}))
-}
-
 // gateway is an instance with an HTTPS listener, whose Envoy runs in a cgroup.
 type gateway struct {
 	*instance.Instance
@@ -98,7 +90,7 @@ func start(t *testing.T, declared int) gateway {
 
 	group := newCgroup(t, memoryLimit)
 	in, err := instance.Start(t.Context(), instance.Config{
-		Aetherctl: filepath.Join(programs, "aetherctl"), Envoy: group.wrap(t, os.Getenv("AETHER_ENVOY")),
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: group.wrap(t, programs.Envoy(t)),
 		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Args: []string{"--drain=0", fmt.Sprint("--envoy-memory-limit=", declared)},
 	})
 	must.NoError(t, err)
