@@ -4,7 +4,7 @@ version: "2"
 
 run:
   build-tags: [component, cluster, long]
-  timeout: 15m
+  timeout: 45m # with an empty cache, beside the tests
   allow-parallel-runners: true
 
 linters:

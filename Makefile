@@ -41,9 +41,21 @@ COMPONENT_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_component_
 RUNNER    := $(CACHE)/runner/$(notdir $(TOOLS))
 GOTESTSUM := $(RUNNER)/gotestsum --format pkgname --format-hide-empty-pkg --
 TESTFLAGS ?=
+# Results are never cached, because Go cannot see what a test's subprocesses read: git, go list, Helm and Envoy.
+# Vet is off because lint runs it. The targets that use this build bin/ first; see test/framework/programs.
+TEST_ENV  := AETHER_PROGRAMS='$(CURDIR)/bin'
+TEST_ARGS := -count=1 -vet=off
+# Many tests wait more than they compute, so more of them run at once than a small machine has cores.
+UNIT_ARGS := $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
 # The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
-# them so that they link faster. Vet is off because lint runs it.
-RACE_TEST := CGO_ENABLED=1 $(GOTESTSUM) -race -vet=off -timeout 20m -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
+# them so that they link faster. By default, a binary with the race detector sleeps for a second before it exits.
+RACE_TEST := $(TEST_ENV) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTESTSUM) $(UNIT_ARGS) -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
+# These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
+SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/source/manifest/... ./internal/source/validate/...
+# The other packages, for the given build flags. Those in test/ wait the longest, so they start first.
+concurrent = $(filter-out $(shell $(GO) list -e -find $(1) $(SEQUENTIAL)),$(shell $(GO) list -e -find $(1) ./test/... ./...))
+# Runs targets in parallel lanes and prints the time of each. The script describes its arguments.
+STAGES    := tools/make/stages.sh
 
 # The command that manages the test cluster and the cache of test binaries.
 CLUSTER := .build/cluster-tools/ctl
@@ -76,10 +88,18 @@ demo-mesh: cluster-up ## show the mesh on the test cluster: encryption, a canary
 	@.build/demo-mesh
 
 .PHONY: test
-test: lint check-generate cross-check demo generator-test unit-and-component ## run lint, the generated-code check, the demo, and unit and component tests (no root)
+test: ## run static, docs, the demo, and unit and component tests (no root)
+	@$(STAGES) 'check-generate component-programs' -- race-test 'demo sequential-test lint cross-check generator-test lint-workflows docs'
+
+.PHONY: static
+static: check-generate lint cross-check generator-test lint-workflows ## run the checks that start none of the programs under test
 
 .PHONY: e2e
-e2e: cluster-self-test apiserver-test upgrade-test installed-test ## run the Kubernetes tests, including conformance (needs root and Debian)
+e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
+	@$(STAGES) e2e-programs -- cluster-self-test -- installed-test 'apiserver-test upgrade-test'
+
+.PHONY: e2e-programs
+e2e-programs: component-programs cluster-programs cluster-packages
 
 .PHONY: e2e-full
 e2e-full: e2e ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, cert-manager, two clusters, chaos and long-test
@@ -90,12 +110,19 @@ e2e-full: e2e ## run e2e and the long scenarios: other ways to install, database
 	@$(MAKE) long-test
 
 .PHONY: unit
-unit: $(EMBEDDED) $(RUNNER) ## run the unit tests
-	$(RACE_TEST) $(TESTFLAGS) ./...
+unit: build sequential-test ## run the unit tests
+	@$(RACE_TEST) $(TESTFLAGS) $(call concurrent)
 
 .PHONY: unit-and-component
-unit-and-component: component-programs $(RUNNER)
-	$(RACE_TEST) -tags component $(TESTFLAGS) ./...
+unit-and-component: sequential-test race-test
+
+.PHONY: sequential-test
+sequential-test: $(EMBEDDED) $(RUNNER)
+	@$(GOTESTSUM) $(TEST_ARGS) -tags component $(TESTFLAGS) $(SEQUENTIAL)
+
+.PHONY: race-test
+race-test: component-programs $(RUNNER)
+	@$(RACE_TEST) -tags component $(TESTFLAGS) $(call concurrent,-tags component)
 
 .PHONY: component
 component: component-programs $(RUNNER) ## run the tests that need a real Envoy
@@ -108,12 +135,12 @@ component-programs: build envoy $(CLUSTER)
 	@$(CLUSTER) component-programs
 
 .PHONY: compat-test
-compat-test: build envoy ## check compatibility with the released revision (RECORD=1 records its names again)
-	$(GO) test -count=1 -vet=off -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run TestReleasedNames -record)
+compat-test: build envoy ## check compatibility with the releases (RECORD=1 records their names again)
+	$(TEST_ENV) $(GO) test $(TEST_ARGS) -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run TestReleasedNames -record)
 
 .PHONY: generator-test
 generator-test:
-	$(GO) -C tools/gen test -vet=off ./...
+	$(GO) -C tools/gen test $(TEST_ARGS) ./...
 
 .PHONY: lint
 lint: $(EMBEDDED) $(TOOLS) ## run gofumpt, vet and the linters in .golangci.yml
@@ -142,6 +169,7 @@ generate: $(TOOLS) $(OWN) ## generate code, CRDs and reference pages
 	@$(MAKE) $(EMBEDDED)
 	$(GO) run ./tools/rbacgen
 	$(GO) run ./tools/catalog
+	@$(MAKE) build
 	$(OWN)/refgen docs/reference
 
 .PHONY: check-generate
@@ -168,7 +196,7 @@ fuzz: $(EMBEDDED) ## run every fuzz test for FUZZTIME (30s)
 	done
 
 .PHONY: bench
-bench: build envoy cluster-programs ## run benchmarks (BASELINE=revision compares route propagation; BENCHFLAGS=-help lists options)
+bench: build envoy cluster-programs ## run benchmarks (needs nginx; BASELINE=revision compares route propagation; BENCHFLAGS=-help lists options)
 	@$(GO) build -o .build/bench ./test/bench
 	@.build/bench -baseline '$(BASELINE)' $(BENCHFLAGS)
 	@$(if $(BASELINE)$(BENCHFLAGS),,$(call on-new-cluster,bench-mesh))
@@ -205,11 +233,15 @@ cluster-load: $(CLUSTER) ## load image archives into the test cluster (IMAGES="a
 cluster-programs: $(CLUSTER) ## download or build the cluster's binaries (KUBERNETES=source, SPIRE=1)
 	@$(CLUSTER) $(WITH_SPIRE) programs >/dev/null
 
+.PHONY: cluster-packages
+cluster-packages: $(CLUSTER)
+	@$(CLUSTER) packages
+
 # Tests in *_cluster_test.go start their own API server or cluster. Tests in *_pods_test.go use the
 # cluster from cluster-up. Only one cluster can run at a time.
 CLUSTER_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_cluster_test.go' -not -path './.build/*'))
 PODS_FILES    := $(shell find . -name '*_pods_test.go' -not -path './.build/*')
-CLUSTER_TEST  := GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -vet=off -timeout 30m -tags cluster
+CLUSTER_TEST  := $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test $(TEST_ARGS) -timeout 30m -tags cluster
 # These packages check that a cluster leaves nothing on the host, so they run one at a time.
 SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
 # This package starts first, so that the others run beside it.
@@ -227,8 +259,8 @@ apiserver-test: build cluster-programs envoy ## e2e stage: run the tests that st
 	$(CLUSTER_TEST) -p 2 -parallel 3 -skip '^TestPods' $(TESTFLAGS) $(SLOWEST) $(filter-out $(SELF_TESTS) $(SLOWEST),$(sort $(dir $(CLUSTER_FILES))))
 
 .PHONY: upgrade-test
-upgrade-test: build envoy cluster-programs cluster-down ## e2e stage: upgrade from the released revision (removes a running test cluster)
-	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/upgrade
+upgrade-test: e2e-programs ## e2e stage: upgrade a cluster from the latest release, in its own network namespace
+	$(CLUSTER_TEST) -exec '$(CURDIR)/tools/make/isolated.sh' $(TESTFLAGS) ./test/e2e/upgrade
 
 .PHONY: installed-test
 installed-test: ## e2e stage: run conformance and pods-test on one new test cluster

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // A test that sleeps is slow or flaky. Tests that use testing/synctest may sleep, because their clock
@@ -40,6 +42,22 @@ func TestPodTestsFollowNamingConvention(t *testing.T) {
 	})
 	if found == 0 {
 		t.Error("found no pod tests: check the pattern")
+	}
+}
+
+// The Makefile tests the packages in SEQUENTIAL without the race detector.
+func TestSequentialPackagesStartNoGoroutines(t *testing.T) {
+	patterns := regexp.MustCompile(`(?m)^SEQUENTIAL := (.+)$`).FindSubmatch(must.Get(os.ReadFile("Makefile"))(t))
+	if patterns == nil {
+		t.Fatal("the Makefile does not define SEQUENTIAL")
+	}
+	starts := regexp.MustCompile(`(?m)^\s*go [a-zA-Z][\w.]*\(|\.(Go|AfterFunc)\(`)
+	for _, dir := range goList(t, append([]string{"-find", "-f", "{{.Dir}}"}, strings.Fields(string(patterns[1]))...)...) {
+		for _, file := range must.Get(filepath.Glob(filepath.Join(dir, "*.go")))(t) {
+			if found := starts.Find(must.Get(os.ReadFile(file))(t)); found != nil {
+				t.Errorf("%s starts a goroutine (%s): remove its package from SEQUENTIAL in the Makefile", file, bytes.TrimSpace(found))
+			}
+		}
 	}
 }
 

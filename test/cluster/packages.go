@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -46,8 +47,10 @@ func aptGet(names []string) [][]string {
 	}
 }
 
-// install installs the missing Debian packages.
-func (u *up) install(ctx context.Context) error {
+func (u *up) install(ctx context.Context) error { return InstallPackages(ctx, u.Out) }
+
+// InstallPackages installs the missing Debian packages that nodes need. Up also does this.
+func InstallPackages(ctx context.Context, progress io.Writer) error {
 	names, err := missing(os.Stat)
 	if err != nil || len(names) == 0 {
 		return err
@@ -55,7 +58,7 @@ func (u *up) install(ctx context.Context) error {
 	if _, err := exec.LookPath("apt-get"); err != nil || os.Geteuid() != 0 {
 		return fmt.Errorf("missing: %s (install them, or run as root on Debian)", strings.Join(names, ", "))
 	}
-	fmt.Fprintf(u.Out, "installing %s\n", strings.Join(names, ", "))
+	fmt.Fprintf(progress, "installing %s\n", strings.Join(names, ", "))
 	for _, args := range aptGet(names) {
 		cmd := exec.CommandContext(ctx, "apt-get", args...)
 		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")

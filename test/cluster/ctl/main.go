@@ -2,6 +2,7 @@
 //
 //	ctl [-dir DIR] [-spire] programs                     download or build the cluster's binaries
 //	ctl component-programs                               build the binaries that component tests need
+//	ctl packages                                         install the Debian packages that nodes need
 //	ctl [-dir DIR] [-spire] [-nodes N] up                start the cluster
 //	ctl [-dir DIR] -envoy FILE prepare                   provide Helm and stand-ins for public images
 //	ctl [-dir DIR] [-spire] [-mesh] [-envoy FILE] [-values FILE] install
@@ -58,6 +59,8 @@ func run(ctx context.Context, args []string) error {
 		return programs(ctx, *withSPIRE)
 	case "component-programs":
 		return componentPrograms(ctx)
+	case "packages":
+		return cluster.InstallPackages(ctx, os.Stderr)
 	case "up":
 		if err := cluster.Up(ctx, cluster.Config{Root: ".", Dir: *dir, Nodes: *nodes, Out: os.Stderr}); err != nil {
 			return err
@@ -85,7 +88,7 @@ func run(ctx context.Context, args []string) error {
 	case "down":
 		return c.Down(ctx)
 	default:
-		return errors.New("want programs, component-programs, up, prepare, install, load or down")
+		return errors.New("want programs, component-programs, packages, up, prepare, install, load or down")
 	}
 }
 

@@ -33,7 +33,7 @@ type explanation struct {
 
 // codes renders the page of analysis codes.
 func codes(ctx context.Context) (string, error) {
-	out, err := exec.CommandContext(ctx, "go", "run", "./cmd/aetherctl", "explain", "-o", "json").Output()
+	out, err := exec.CommandContext(ctx, "bin/aetherctl", "explain", "-o", "json").Output()
 	if err != nil {
 		return "", fmt.Errorf("run aetherctl explain: %w", err)
 	}

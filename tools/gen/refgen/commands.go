@@ -53,8 +53,7 @@ func describe(ctx context.Context, b *strings.Builder, words ...string) error {
 
 // help runs a command with --help.
 func help(ctx context.Context, words []string) (string, error) {
-	args := slices.Concat([]string{"run", "./cmd/" + words[0]}, words[1:], []string{"--help"})
-	out, err := exec.CommandContext(ctx, "go", args...).Output()
+	out, err := exec.CommandContext(ctx, "bin/"+words[0], slices.Concat(words[1:], []string{"--help"})...).Output()
 	if err != nil {
 		return "", fmt.Errorf("run %s --help: %w", strings.Join(words, " "), err)
 	}

@@ -3,7 +3,7 @@
 //
 //	refgen docs/reference
 //
-// Run it from the repository root, after generating the CRDs.
+// Run it from the repository root, after generating the CRDs and building bin/.
 package main
 
 import (

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# Runs make targets as stages, and prints the time of each.
+#
+#   stages.sh 'prepare' -- 'a b' 'c' -- 'last'
+#
+# Each argument is a lane, whose targets run one after the other. Lanes run at the same time, and "--" waits
+# for them. Each line of output starts with the name of its stage. After a failure, the lanes that have
+# started finish, and nothing runs after the next "--".
+set -uo pipefail
+
+results=$(mktemp)
+trap 'rm -f "$results"' EXIT
+
+lane() {
+	local stage began result
+	for stage in $1; do
+		began=$SECONDS result=passed
+		"${MAKE:-make}" "$stage" 2>&1 | sed -u "s/^/[$stage] /" || result=FAILED
+		printf '%-22s %s %s  %s\n' "$stage" "$(clock "$began")" "$(clock $((SECONDS - began)))" "$result" >>"$results"
+	done
+}
+
+clock() { printf '%3d:%02d' $(($1 / 60)) $(($1 % 60)); }
+
+failed() { grep -q 'FAILED$' "$results"; }
+
+for argument in "$@" --; do
+	if [ "$argument" != -- ]; then
+		lane "$argument" &
+	elif wait; failed; then
+		break
+	fi
+done
+
+printf '\n%-22s %6s %6s\n' stage start time
+cat "$results"
+printf '%-22s %6s %s\n' total '' "$(clock "$SECONDS")"
+! failed
