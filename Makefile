@@ -41,10 +41,11 @@ COMPONENT_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_component_
 RUNNER    := $(CACHE)/runner/$(notdir $(TOOLS))
 GOTESTSUM := $(RUNNER)/gotestsum --format pkgname --format-hide-empty-pkg --
 TESTFLAGS ?=
-# Results are never cached, because Go cannot see what a test's subprocesses read: git, go list, Helm and Envoy.
-# Vet is off because lint runs it. The targets that use this build bin/ first; see test/framework/programs.
+# The targets that use this build bin/ first. test/framework/programs passes it to the tests, and keeps the
+# test cache from answering for them.
 TEST_ENV  := AETHER_PROGRAMS='$(CURDIR)/bin'
-TEST_ARGS := -count=1 -vet=off
+# Vet is off because lint runs it.
+TEST_ARGS := -vet=off
 # Many tests wait more than they compute, so more of them run at once than a small machine has cores.
 UNIT_ARGS := $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
 # The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
@@ -136,11 +137,11 @@ component-programs: build envoy $(CLUSTER)
 
 .PHONY: compat-test
 compat-test: build envoy ## check compatibility with the releases (RECORD=1 records their names again)
-	$(TEST_ENV) $(GO) test $(TEST_ARGS) -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run TestReleasedNames -record)
+	$(TEST_ENV) $(GO) test -count=1 $(TEST_ARGS) -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run TestReleasedNames -record)
 
 .PHONY: generator-test
 generator-test:
-	$(GO) -C tools/gen test $(TEST_ARGS) ./...
+	$(GO) -C tools/gen test -count=1 $(TEST_ARGS) ./...
 
 .PHONY: lint
 lint: $(EMBEDDED) $(TOOLS) ## run gofumpt, vet and the linters in .golangci.yml
@@ -241,7 +242,7 @@ cluster-packages: $(CLUSTER)
 # cluster from cluster-up. Only one cluster can run at a time.
 CLUSTER_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_cluster_test.go' -not -path './.build/*'))
 PODS_FILES    := $(shell find . -name '*_pods_test.go' -not -path './.build/*')
-CLUSTER_TEST  := $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test $(TEST_ARGS) -timeout 30m -tags cluster
+CLUSTER_TEST  := $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 $(TEST_ARGS) -timeout 30m -tags cluster
 # These packages check that a cluster leaves nothing on the host, so they run one at a time.
 SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
 # This package starts first, so that the others run beside it.

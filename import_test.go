@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"aether.io/aether/test/framework/programs"
 )
 
 // This file enforces the import rules in docs/architecture/overview.md. Test files are exempt.
@@ -83,6 +85,7 @@ func folderOf(pkg string, folders []string) int {
 
 func goList(t *testing.T, args ...string) []string {
 	t.Helper()
+	programs.Track(t)
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...)
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
 )
 
 // A test that sleeps is slow or flaky. Tests that use testing/synctest may sleep, because their clock
@@ -45,6 +46,17 @@ func TestPodTestsFollowNamingConvention(t *testing.T) {
 	}
 }
 
+// Go's test cache does not see what a subprocess reads, and would report a pass after the tree has changed.
+func TestTestsThatRunGoOrGitTrackTheTree(t *testing.T) {
+	runs := regexp.MustCompile(`exec\.Command\w*\(.*"(go|git|make)",`)
+	testFiles(t, func(path string, data []byte) {
+		neverCached := bytes.HasPrefix(data, []byte("//go:build cluster")) || strings.HasPrefix(path, "test/framework/programs/")
+		if !neverCached && bytes.Contains(data, []byte("exec.")) && runs.Match(data) && !bytes.Contains(data, []byte("programs.Track(")) {
+			t.Errorf("%s runs go, git or make: call programs.Track", path)
+		}
+	})
+}
+
 // The Makefile tests the packages in SEQUENTIAL without the race detector.
 func TestSequentialPackagesStartNoGoroutines(t *testing.T) {
 	patterns := regexp.MustCompile(`(?m)^SEQUENTIAL := (.+)$`).FindSubmatch(must.Get(os.ReadFile("Makefile"))(t))
@@ -67,6 +79,7 @@ func TestNothingLargeIsCommitted(t *testing.T) {
 	if _, err := os.Stat(".git"); err != nil {
 		t.Skip("not a git checkout")
 	}
+	programs.Track(t)
 	list, err := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "ls-tree", "-r", "-l", "-z", "HEAD").Output()
 	if err != nil {
 		t.Fatalf("list committed files: %v", err)

@@ -32,6 +32,7 @@ import (
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/test/framework/must"
 	testnet "aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/programs"
 )
 
 // timeoutVariable shortens the ADD timeout of the plugin.
@@ -401,6 +402,7 @@ func TestServerRejectsInvalidRequests(t *testing.T) {
 
 // The runtime starts the plugin for every pod, so it must stay small.
 func TestPluginLinksNoLargeLibraries(t *testing.T) {
+	programs.Track(t)
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "aether.io/aether/cmd/aether-cni").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "containernetworking") {
 		t.Fatalf("go list: %v: %s", err, out)

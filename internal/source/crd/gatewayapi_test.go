@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"aether.io/aether/test/framework/programs"
 )
 
 func TestGatewayModuleMatchesGoMod(t *testing.T) {
+	programs.Track(t)
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Path}}@{{.Version}}", "sigs.k8s.io/gateway-api").Output()
 	if got := strings.TrimSpace(string(out)); err != nil || got != gatewayModule {
 		t.Errorf("go.mod requires %q (%v), but the module cache is searched for %q", got, err, gatewayModule)

@@ -1,36 +1,31 @@
 // Package programs gives tests the binaries of the working tree, and Envoy.
 //
-// Go's test cache sees only the packages that a test imports and the files that it opens while tests
-// run. It does not see the sources of a binary that a test starts. Dir therefore reads the directories of
-// those sources, so that a change to any of them invalidates the cached result. Call it from a test, because
-// the cache ignores what TestMain reads.
+// Go's test cache sees only the packages that a test imports and the files that it opens while tests run. It
+// does not see what a subprocess reads, such as the sources of a binary. Dir, Path and Track make the whole tree
+// an input of the cached result. Call them from a test, because the cache ignores what TestMain reads.
 package programs
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/must"
 )
-
-// sources are the files and directories that the commands are built from, relative to the repository root.
-var sources = []string{"go.mod", "go.sum", "api", "cmd", "internal"}
 
 // Dir returns the directory that holds all commands. Tests must not write to it. The Makefile builds the
 // commands once and names the directory in AETHER_PROGRAMS. Without that variable, the first call runs
 // "make build".
 func Dir(t testing.TB) string {
 	t.Helper()
-	dir, err := built()
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir := must.Get(built())(t)
+	Track(t)
 	return dir
 }
 
@@ -51,21 +46,37 @@ func Envoy(t testing.TB) string {
 }
 
 var built = sync.OnceValues(func() (string, error) {
+	if dir := os.Getenv("AETHER_PROGRAMS"); dir != "" {
+		return dir, nil
+	}
 	root, err := build.Root(".")
 	if err != nil {
 		return "", err
 	}
-	dir := os.Getenv("AETHER_PROGRAMS")
-	if dir == "" {
-		// go test runs several packages at once. The lock keeps one from writing a binary that another starts.
-		if out, err := exec.Command("flock", root, "make", "-C", root, "build").CombinedOutput(); err != nil {
-			return "", fmt.Errorf("make build: %w\n%s", err, out)
-		}
+	// go test runs several packages at once. The lock keeps one from writing a binary that another starts.
+	if out, err := exec.Command("flock", root, "make", "-C", root, "build").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("make build: %w\n%s", err, out)
 	}
-	for _, source := range sources {
-		if err := filepath.WalkDir(filepath.Join(root, source), func(_ string, _ fs.DirEntry, err error) error { return err }); err != nil {
-			return "", err
-		}
+	return filepath.Join(root, "bin"), nil
+})
+
+// Track makes the test's cached result expire when any file in the repository changes. A test that runs go
+// or git on the repository must call it.
+func Track(t testing.TB) {
+	t.Helper()
+	must.NoError(t, tracked())
+}
+
+// tracked opens every directory. The cache then records the size and the time of each entry.
+var tracked = sync.OnceValue(func() error {
+	root, err := build.Root(".")
+	if err != nil {
+		return err
 	}
-	return cmp.Or(dir, filepath.Join(root, "bin")), nil
+	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.IsDir() && slices.Contains([]string{".git", ".build", "bin", "dist"}, d.Name()) && filepath.Dir(path) == root {
+			return filepath.SkipDir
+		}
+		return err
+	})
 })
