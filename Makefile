@@ -53,8 +53,10 @@ UNIT_ARGS := $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
 RACE_TEST := $(TEST_ENV) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTESTSUM) $(UNIT_ARGS) -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
 # These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
 SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/source/manifest/... ./internal/source/validate/...
+# Two suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
+NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/reference/...
 # The other packages, for the given build flags. Those in test/ wait the longest, so they start first.
-concurrent = $(filter-out $(shell $(GO) list -e -find $(1) $(SEQUENTIAL)),$(shell $(GO) list -e -find $(1) ./test/... ./...))
+concurrent = $(filter-out $(shell $(GO) list -e -find $(1) $(NO_RACE)),$(shell $(GO) list -e -find $(1) ./test/... ./...))
 # Runs targets in parallel lanes and prints the time of each. The script describes its arguments.
 STAGES    := tools/make/stages.sh
 
@@ -90,7 +92,7 @@ demo-mesh: cluster-up ## show the mesh on the test cluster: encryption, a canary
 
 .PHONY: test
 test: ## run static, docs, the demo, and unit and component tests (no root)
-	@$(STAGES) 'check-generate component-programs' -- race-test 'demo sequential-test lint cross-check generator-test lint-workflows docs'
+	@$(STAGES) 'check-generate component-programs' -- race-test 'demo no-race-test lint cross-check generator-test lint-workflows docs'
 
 .PHONY: static
 static: check-generate lint cross-check generator-test lint-workflows ## run the checks that start none of the programs under test
@@ -111,15 +113,16 @@ e2e-full: e2e ## run e2e and the long scenarios: other ways to install, database
 	@$(MAKE) long-test
 
 .PHONY: unit
-unit: build sequential-test ## run the unit tests
+unit: $(EMBEDDED) $(RUNNER) ## run the unit tests
+	@$(GOTESTSUM) $(TEST_ARGS) $(TESTFLAGS) $(NO_RACE)
 	@$(RACE_TEST) $(TESTFLAGS) $(call concurrent)
 
 .PHONY: unit-and-component
-unit-and-component: sequential-test race-test
+unit-and-component: no-race-test race-test
 
-.PHONY: sequential-test
-sequential-test: $(EMBEDDED) $(RUNNER)
-	@$(GOTESTSUM) $(TEST_ARGS) -tags component $(TESTFLAGS) $(SEQUENTIAL)
+.PHONY: no-race-test
+no-race-test: $(EMBEDDED) envoy $(RUNNER)
+	@$(GOTESTSUM) $(TEST_ARGS) -timeout 20m -tags component $(TESTFLAGS) $(NO_RACE)
 
 .PHONY: race-test
 race-test: component-programs $(RUNNER)
