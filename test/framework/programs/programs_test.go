@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"aether.io/aether/test/framework/programs"
 )
 
 const root = "../../.."
@@ -39,7 +37,7 @@ func TestChangeToACommandInvalidatesCachedResults(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"go.mod": "module aether.io/aether\ngo 1.26\n", "tools/gen/go.mod": "",
-		"Makefile":              "build:\n\tgo build -o bin/ ./cmd/...\n",
+		"Makefile":              "build:\n\tgo build -o bin/ ./cmd/... && touch -t 200001010000 bin/*\n",
 		"internal/word/word.go": "package word\nconst Word = `right`",
 		"cmd/say/main.go":       "package main\nimport `aether.io/aether/internal/word`\nfunc main() { print(word.Word) }",
 		"test/suite/suite_test.go": `package suite
