@@ -12,9 +12,9 @@ import (
 )
 
 // A WebSocket session lasts about two seconds, which is longer than a request and shorter than any
-// drain period.
+// drain period. On a busy machine it sends fewer messages.
 const (
-	messages        = 20
+	sessionLength   = 2 * time.Second
 	messageInterval = 100 * time.Millisecond
 )
 
@@ -41,7 +41,7 @@ func session(ctx context.Context, dial Dial, address, host string) error {
 	}
 	tick := time.NewTicker(messageInterval)
 	defer tick.Stop()
-	for i := range messages {
+	for i, began := 0, time.Now(); time.Since(began) < sessionLength; i++ {
 		text := strconv.Itoa(i)
 		if err := echo.WriteText(conn, text, true); err != nil {
 			return fmt.Errorf("send message %d: %w", i, err)
