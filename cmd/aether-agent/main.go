@@ -19,9 +19,10 @@ import (
 )
 
 func main() {
+	cmd := root()
 	os.Exit(run.Main("aether-agent", func(ctx context.Context) error {
 		go gcpace.Run(ctx, os.Getenv, nil)
-		return root().ExecuteContext(ctx)
+		return cmd.ExecuteContext(ctx)
 	}))
 }
 

@@ -18,7 +18,7 @@ import (
 const repository = "../../.."
 
 var (
-	fencedBlock  = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	fencedBlock  = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$") //nolint:gocritic // in multi-line mode, ^ also matches after a newline
 	fileComment  = regexp.MustCompile(`^# (\S+\.yaml)\n`)
 	fileFlag     = regexp.MustCompile(` (?:-f|--values) (\S+)`)
 	createSecret = regexp.MustCompile(`^kubectl create secret \w+ (\S+)`)

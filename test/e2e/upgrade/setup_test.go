@@ -122,7 +122,7 @@ func (c testCluster) install(r release.Release) {
 // loadCurrent starts to load the images of this tree into the nodes. The returned function waits for that.
 func (c testCluster) loadCurrent() func() {
 	load := sync.OnceValue(func() error { return c.current.Load(c.t.Context()) })
-	go load() //nolint:errcheck // the returned function reports the error
+	go load() // the returned function reports the error
 	c.t.Cleanup(func() { _ = load() })
 	return func() { must.NoError(c.t, load()) }
 }
