@@ -28,14 +28,14 @@ type Subject struct {
 	Revision string    // Git commit
 	Time     time.Time // the SBOM's timestamp
 	Binaries []string  // local paths of the Go programs that it contains
-	SHA256   string    // of an archive, in hexadecimal
+	SHA256   string    // hexadecimal checksum of the archive; empty for an image
 	Image    *Image    // nil for an archive
 }
 
 // Image holds the facts that only images have. Aether's images have no base image.
 type Image struct {
 	Arch   string // a GOARCH value
-	Digest string // of the index in the registry; empty if the image was not pushed
+	Digest string // digest of the image index in the registry; empty if the image was not pushed
 	// Roots is the Go module that provides the CA certificates. The running program must link it,
 	// because it reports the version.
 	Roots string
