@@ -74,7 +74,7 @@ func (r release) writeArchives(ctx context.Context, written func(artifact) error
 }
 
 // programArchive returns an archive of one directory with a target's binaries, their licenses and the
-// introductory examples.
+// examples that the guides use.
 func (r release) programArchive(ctx context.Context, target compile.Target) (artifact, error) {
 	binaries, files, err := r.build(ctx, target)
 	if err != nil {
@@ -85,7 +85,7 @@ func (r release) programArchive(ctx context.Context, target compile.Target) (art
 			return artifact{}, err
 		}
 	}
-	for _, dir := range []string{"examples/quickstart", "examples/kubernetes", "examples/mesh"} {
+	for _, dir := range []string{"examples/quickstart", "examples/kubernetes", "examples/mesh", "examples/guides"} {
 		example, err := archive.ReadDir(filepath.Join(r.root, dir))
 		if err != nil {
 			return artifact{}, err

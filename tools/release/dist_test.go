@@ -17,6 +17,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
+
+	"aether.io/aether/test/framework/must"
 )
 
 func (s tree) unpack(name string) (contents map[string][]byte, modes map[string]int64) {
@@ -30,7 +32,7 @@ func TestDist(t *testing.T) {
 	const linux, windows, chart = "aether-v1.2.3-linux-arm64", "aether-v1.2.3-windows-amd64", "aether-1.2.3.tgz"
 	args := []string{"-platforms", "linux/arm64,windows/amd64", "dist"}
 	s := newTree(t)
-	check(t, s.run(args...))
+	must.NoError(t, s.run(args...))
 
 	t.Run("Linux archive", func(t *testing.T) {
 		contents, modes := s.unpack(linux + ".tar.gz")
@@ -38,6 +40,7 @@ func TestDist(t *testing.T) {
 			linux + "/aetherctl": 0o755, linux + "/aether-agent": 0o755, linux + "/aether-cni": 0o755,
 			linux + "/LICENSE": 0o644, linux + "/THIRD_PARTY_NOTICES": 0o644,
 			linux + "/examples/quickstart/a.yaml": 0o644, linux + "/examples/kubernetes/a.yaml": 0o644, linux + "/examples/mesh/a.yaml": 0o644,
+			linux + "/examples/guides/a.yaml": 0o644,
 		}, modes); diff != "" {
 			t.Error(diff)
 		}
@@ -49,17 +52,17 @@ func TestDist(t *testing.T) {
 	})
 	t.Run("Windows archive", func(t *testing.T) {
 		files, err := zip.OpenReader(s.output(windows + ".zip"))
-		check(t, err)
+		must.NoError(t, err)
 		defer files.Close()
 		programs, err := fs.Glob(files, "*/aether*")
-		check(t, err)
+		must.NoError(t, err)
 		if diff := cmp.Diff([]string{windows + "/aetherctl.exe"}, programs); diff != "" {
 			t.Fatal(diff)
 		}
 		binary, err := fs.ReadFile(files, programs[0])
-		check(t, err)
+		must.NoError(t, err)
 		_, err = pe.NewFile(bytes.NewReader(binary))
-		check(t, err)
+		must.NoError(t, err)
 	})
 	t.Run("chart", func(t *testing.T) {
 		contents, _ := s.unpack(chart)
@@ -67,14 +70,14 @@ func TestDist(t *testing.T) {
 			t.Error(diff)
 		}
 		var got map[string]string
-		check(t, yaml.UnmarshalStrict(contents["aether/Chart.yaml"], &got))
+		must.NoError(t, yaml.UnmarshalStrict(contents["aether/Chart.yaml"], &got))
 		if diff := cmp.Diff(map[string]string{"apiVersion": "v2", "name": "aether", "version": "1.2.3", "appVersion": "v1.2.3", "kubeVersion": ">= 1.30"}, got); diff != "" {
 			t.Error(diff)
 		}
 	})
 	t.Run("checksums match the files from a second checkout", func(t *testing.T) {
 		other := newTree(t)
-		check(t, other.run(args...))
+		must.NoError(t, other.run(args...))
 		var want string
 		for _, name := range []string{chart, linux + ".tar.gz", windows + ".zip"} {
 			want += fmt.Sprintf("%x  %s\n", sha256.Sum256(other.read(name)), name)
@@ -87,8 +90,8 @@ func TestDist(t *testing.T) {
 
 func TestModuleWithoutLicenseIsRejected(t *testing.T) {
 	s := newTree(t)
-	check(t, os.Remove(filepath.Join(s.root, "library/LICENSE")))
-	check(t, os.Remove(filepath.Join(s.root, "library/copied/COPYING")))
+	must.NoError(t, os.Remove(filepath.Join(s.root, "library/LICENSE")))
+	must.NoError(t, os.Remove(filepath.Join(s.root, "library/copied/COPYING")))
 	wantError(t, s.run("-platforms", "linux/"+runtime.GOARCH, "dist"), "module example.test/library has no license file")
 }
 

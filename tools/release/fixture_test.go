@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // tree is a small source tree. Its programs import only the runtime, so they cross-compile in seconds.
@@ -41,11 +43,12 @@ func newTree(t *testing.T) tree {
 		"examples/quickstart/a.yaml":     "",
 		"examples/kubernetes/a.yaml":     "",
 		"examples/mesh/a.yaml":           "",
+		"examples/guides/a.yaml":         "",
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 	root := t.TempDir()
-	check(t, os.CopyFS(root, files))
+	must.NoError(t, os.CopyFS(root, files))
 	return tree{t, root}
 }
 
@@ -71,17 +74,10 @@ func untar(t *testing.T, r io.Reader) (contents map[string][]byte, modes map[str
 		if errors.Is(err, io.EOF) {
 			return contents, modes
 		}
-		check(t, err)
+		must.NoError(t, err)
 		modes[header.Name] = header.Mode
 		contents[header.Name], err = io.ReadAll(entries)
-		check(t, err)
-	}
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
+		must.NoError(t, err)
 	}
 }
 

@@ -27,6 +27,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 	"sigs.k8s.io/yaml"
+
+	"aether.io/aether/test/framework/must"
 )
 
 var machines = map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}
@@ -51,7 +53,7 @@ func (s tree) checkValues(want imageValues) {
 
 func TestImagesCoverEveryProgramAndArchitecture(t *testing.T) {
 	s := newTree(t)
-	check(t, s.run("images"))
+	must.NoError(t, s.run("images"))
 	s.checkValues(imageValues{Repository: "aether.io/aether-agent", Tag: "v1.2.3"})
 	for _, program := range []string{"aether-agent", "aetherctl"} {
 		for arch := range machines {
@@ -63,7 +65,7 @@ func TestImagesCoverEveryProgramAndArchitecture(t *testing.T) {
 func checkImage(t *testing.T, image v1.Image, program, arch string) {
 	t.Helper()
 	config, err := image.ConfigFile()
-	check(t, err)
+	must.NoError(t, err)
 	const label = "org.opencontainers.image."
 	want := v1.Config{
 		Entrypoint: []string{"/usr/local/bin/" + program}, User: "65532:65532",
@@ -74,9 +76,9 @@ func checkImage(t *testing.T, image v1.Image, program, arch string) {
 		t.Errorf("configuration for %s (-want +got):\n%s", config.Platform(), diff)
 	}
 	layer, err := image.LayerByDiffID(config.RootFS.DiffIDs[0])
-	check(t, err)
+	must.NoError(t, err)
 	stream, err := layer.Uncompressed()
-	check(t, err)
+	must.NoError(t, err)
 	defer stream.Close()
 	contents, modes := untar(t, stream)
 	// These modes let any user ID run the program.
@@ -92,14 +94,14 @@ func checkImage(t *testing.T, image v1.Image, program, arch string) {
 		t.Errorf("files (-want +got):\n%s", diff)
 	}
 	binary, err := elf.NewFile(bytes.NewReader(contents["usr/local/bin/"+program]))
-	check(t, err)
+	must.NoError(t, err)
 	if binary.Machine != machines[arch] {
 		t.Errorf("the binary is for %s", binary.Machine)
 	}
 	var roots []string
 	for block, rest := pem.Decode(contents["etc/ssl/certs/ca-certificates.crt"]); block != nil; block, rest = pem.Decode(rest) {
 		root, err := x509.ParseCertificate(block.Bytes)
-		check(t, err)
+		must.NoError(t, err)
 		roots = append(roots, root.Subject.CommonName)
 	}
 	for _, root := range []string{"ISRG Root X1", "Amazon Root CA 1", "GTS Root R1", "DigiCert Global Root G2"} {
@@ -112,10 +114,10 @@ func checkImage(t *testing.T, image v1.Image, program, arch string) {
 func TestPlatformsNarrowsImages(t *testing.T) {
 	s := newTree(t)
 	// Unquoted, YAML would read this commit hash as a number.
-	check(t, s.run("-platforms", "linux/arm64 darwin/arm64", "-version", "1234e56", "images"))
+	must.NoError(t, s.run("-platforms", "linux/arm64 darwin/arm64", "-version", "1234e56", "images"))
 	s.checkValues(imageValues{Repository: "aether.io/aether-agent", Tag: "1234e56"})
 	got, err := fs.Glob(os.DirFS(s.output("images")), "*/*")
-	check(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff([]string{"linux-arm64/aether-agent.tar", "linux-arm64/aetherctl.tar"}, got); diff != "" {
 		t.Error(diff)
 	}
@@ -137,7 +139,7 @@ func startRegistry(t *testing.T, password string) string {
 	t.Cleanup(server.Close)
 	address, dir := server.Listener.Addr().String(), t.TempDir()
 	config := fmt.Appendf(nil, `{"auths": {%q: {"username": "user", "password": %q}}}`, address, password)
-	check(t, os.WriteFile(filepath.Join(dir, "config.json"), config, 0o600))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "config.json"), config, 0o600))
 	t.Setenv("DOCKER_CONFIG", dir)
 	return address
 }
@@ -145,27 +147,27 @@ func startRegistry(t *testing.T, password string) string {
 func TestPushWritesValuesPinnedByDigest(t *testing.T) {
 	prefix := startRegistry(t, "correct") + "/team"
 	pushed, other := newTree(t), newTree(t)
-	check(t, pushed.run("-registry", prefix, "images"))
-	check(t, other.run("images"))
+	must.NoError(t, pushed.run("-registry", prefix, "images"))
+	must.NoError(t, other.run("images"))
 	digests := map[string]string{}
 	for _, program := range []string{"aether-agent", "aetherctl"} {
 		tag, err := name.NewTag(prefix + "/" + program + ":v1.2.3")
-		check(t, err)
+		must.NoError(t, err)
 		for arch := range machines {
 			index, err := remote.Get(tag, remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithPlatform(v1.Platform{OS: "linux", Architecture: arch}))
-			check(t, err)
+			must.NoError(t, err)
 			digests[program] = index.Digest.String()
 			image, err := index.Image()
-			check(t, err)
-			check(t, validate.Image(image))
+			must.NoError(t, err)
+			must.NoError(t, validate.Image(image))
 			manifest, err := image.Manifest()
-			check(t, err)
+			must.NoError(t, err)
 			got := []types.MediaType{index.MediaType, manifest.MediaType, manifest.Config.MediaType, manifest.Layers[0].MediaType}
 			if diff := cmp.Diff([]types.MediaType{types.OCIImageIndex, types.OCIManifestSchema1, types.OCIConfigJSON, types.OCILayer}, got); diff != "" {
 				t.Errorf("media types of %s for %s (-want +got):\n%s", program, arch, diff)
 			}
 			saved, err := other.savedImage(program, arch).ConfigName()
-			check(t, err)
+			must.NoError(t, err)
 			if manifest.Config.Digest != saved {
 				t.Errorf("%s for %s has ID %s in the registry and %s in the archive", program, arch, manifest.Config.Digest, saved)
 			}
@@ -175,13 +177,13 @@ func TestPushWritesValuesPinnedByDigest(t *testing.T) {
 	pushed.checkValues(want)
 
 	// A second checkout reproduces the digest.
-	check(t, other.run("-registry", prefix+"/", "-platforms", "linux/arm64,linux/amd64", "images"))
+	must.NoError(t, other.run("-registry", prefix+"/", "-platforms", "linux/arm64,linux/amd64", "images"))
 	other.checkValues(want)
 }
 
 func TestRejectedLoginFailsBeforeCompilingAndLeavesNoValues(t *testing.T) {
 	s, address := newTree(t), startRegistry(t, "wrong")
-	check(t, s.run("-platforms", "linux/"+runtime.GOARCH, "images"))
+	must.NoError(t, s.run("-platforms", "linux/"+runtime.GOARCH, "images"))
 	wantError(t, s.run("-registry", address, "-ldflags", "-invalid", "images"), "cannot push to "+address+"/aether-agent")
 	if _, err := os.Stat(s.output(valuesFile)); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the previous values file remains (%v)", err)
@@ -190,6 +192,6 @@ func TestRejectedLoginFailsBeforeCompilingAndLeavesNoValues(t *testing.T) {
 
 func TestChartImageWithoutProgramIsRejected(t *testing.T) {
 	s := newTree(t)
-	check(t, os.RemoveAll(filepath.Join(s.root, "cmd/aether-agent")))
+	must.NoError(t, os.RemoveAll(filepath.Join(s.root, "cmd/aether-agent")))
 	wantError(t, s.run("-platforms", "linux/"+runtime.GOARCH, "images"), "images.agent.repository: there is no program cmd/aether-agent")
 }
