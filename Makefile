@@ -47,10 +47,10 @@ TEST_ENV  := AETHER_PROGRAMS='$(CURDIR)/bin'
 # Vet is off because lint runs it.
 TEST_ARGS := -vet=off
 # Many tests wait more than they compute, so more of them run at once than a small machine has cores.
-UNIT_ARGS := $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
 # The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
 # them so that they link faster. By default, a binary with the race detector sleeps for a second before it exits.
-RACE_TEST := $(TEST_ENV) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTESTSUM) $(UNIT_ARGS) -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
+RACE_TEST := $(TEST_ENV) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4 \
+             -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
 # These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
 SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/source/manifest/... ./internal/source/validate/...
 # Two suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
@@ -99,7 +99,7 @@ static: check-generate lint cross-check generator-test lint-workflows ## run the
 
 .PHONY: e2e
 e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
-	@$(STAGES) e2e-programs -- cluster-self-test -- installed-test 'apiserver-test upgrade-test'
+	@$(STAGES) e2e-programs -- cluster-self-test -- 'installed-test upgrade-test' 'apiserver-test mesh-pods-test' chart-pods-test
 
 .PHONY: e2e-programs
 e2e-programs: component-programs cluster-programs cluster-packages
@@ -113,7 +113,7 @@ e2e-full: e2e ## run e2e and the long scenarios: other ways to install, database
 	@$(MAKE) long-test
 
 .PHONY: unit
-unit: $(EMBEDDED) $(RUNNER) ## run the unit tests
+unit: build $(RUNNER) ## run the unit tests
 	@$(GOTESTSUM) $(TEST_ARGS) $(TESTFLAGS) $(NO_RACE)
 	@$(RACE_TEST) $(TESTFLAGS) $(call concurrent)
 
@@ -229,6 +229,11 @@ cluster-up: $(CLUSTER) envoy $(if $(filter none,$(CHART)),,build) ## start the t
 cluster-down: $(CLUSTER) ## remove the test cluster
 	@$(CLUSTER) down
 
+# Also removes the clusters that an interrupted stage left in other network namespaces.
+.PHONY: clusters-down
+clusters-down:
+	@for dir in $(wildcard .build/cluster .build/clusters/*/); do AETHER_CLUSTER="$(CURDIR)/$$dir" $(MAKE) cluster-down; done
+
 .PHONY: cluster-load
 cluster-load: $(CLUSTER) ## load image archives into the test cluster (IMAGES="a.tar b.tar")
 	@$(CLUSTER) load $(IMAGES)
@@ -242,9 +247,11 @@ cluster-packages: $(CLUSTER)
 	@$(CLUSTER) packages
 
 # Tests in *_cluster_test.go start their own API server or cluster. Tests in *_pods_test.go use the
-# cluster from cluster-up. Only one cluster can run at a time.
+# cluster from cluster-up. A network namespace holds one cluster.
 CLUSTER_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_cluster_test.go' -not -path './.build/*'))
-PODS_FILES    := $(shell find . -name '*_pods_test.go' -not -path './.build/*')
+PODS          := $(sort $(dir $(shell find . -name '*_pods_test.go' -not -path './.build/*')))
+# The pod tests of these packages mostly wait for rollouts, so each package gets its own cluster.
+ISOLATED      := chart mesh
 CLUSTER_TEST  := $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 $(TEST_ARGS) -timeout 30m -tags cluster
 # These packages check that a cluster leaves nothing on the host, so they run one at a time.
 SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
@@ -267,16 +274,27 @@ upgrade-test: e2e-programs ## e2e stage: upgrade a cluster from the latest relea
 	$(CLUSTER_TEST) -exec '$(CURDIR)/tools/make/isolated.sh' $(TESTFLAGS) ./test/e2e/upgrade
 
 .PHONY: installed-test
-installed-test: ## e2e stage: run conformance and pods-test on one new test cluster
-	@$(call on-new-cluster,conformance pods-test RUNS=1 REPORT=.build/conformance/report.yaml)
+installed-test: ## e2e stage: run conformance and the short pod tests on one new test cluster
+	@$(call on-new-cluster,conformance pods-test RUNS=1 REPORT=.build/conformance/report.yaml \
+	  PODS='$(filter-out $(ISOLATED:%=./test/e2e/%/),$(PODS))')
+
+.PHONY: $(ISOLATED:%=%-pods-test) isolated-pods-test
+chart-pods-test: ## e2e stage: run the chart's pod tests on a new cluster, in its own network namespace
+mesh-pods-test: ## e2e stage: run the mesh's pod tests on a new cluster, in its own network namespace
+$(ISOLATED:%=%-pods-test): %-pods-test: e2e-programs
+	@$(GO) mod download
+	@AETHER_CLUSTER='$(CURDIR)/.build/clusters/$*' tools/make/isolated.sh $(MAKE) isolated-pods-test PODS=./test/e2e/$*/
+
+isolated-pods-test:
+	@$(call on-new-cluster,pods-test)
 
 .PHONY: pods-test
-pods-test: cluster-programs ## run the tests that need Aether's pods (after cluster-up)
-	$(CLUSTER_TEST) -p 1 -run '^TestPods' -skip '^TestPodsLong' $(TESTFLAGS) $(sort $(dir $(PODS_FILES)))
+pods-test: cluster-programs ## run the tests that need Aether's pods (after cluster-up; PODS=packages)
+	$(CLUSTER_TEST) -p 1 -run '^TestPods' -skip '^TestPodsLong' $(TESTFLAGS) $(PODS)
 
 .PHONY: long-pods-test
 long-pods-test: cluster-programs ## run the pod tests that are too slow for CI (after cluster-up)
-	$(CLUSTER_TEST) -p 1 -run '^TestPodsLong' $(TESTFLAGS) $(sort $(dir $(PODS_FILES)))
+	$(CLUSTER_TEST) -p 1 -run '^TestPodsLong' $(TESTFLAGS) $(PODS)
 
 .PHONY: database-test
 database-test: ## run Debian's Redis and PostgreSQL through the mesh (after cluster-up)
@@ -324,8 +342,7 @@ $(CLUSTER):
 	@$(GO) build -ldflags '-s -w' -o $(dir $(CLUSTER)) ./test/cluster/pause ./test/cluster/probe
 
 .PHONY: clean
-clean: ## remove build output and the test cluster, but keep the cache
-	@if [ -e .build/cluster ]; then $(MAKE) cluster-down; fi
+clean: clusters-down ## remove build output and the test clusters, but keep the cache
 	rm -rf bin dist .build internal/source/crd/gateway-api/*.yaml $(EMBEDDED)
 
 # Tools are built in a temporary directory and renamed, so an interrupted build is never used.

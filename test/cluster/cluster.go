@@ -13,6 +13,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,6 +78,12 @@ type Cluster struct{ dir string }
 func In(dir string) (Cluster, error) {
 	abs, err := filepath.Abs(dir)
 	return Cluster{abs}, err
+}
+
+// DefaultDir returns the directory of the cluster that "make cluster-up" starts in the repository at root.
+// AETHER_CLUSTER overrides it with an absolute path.
+func DefaultDir(root string) string {
+	return cmp.Or(os.Getenv("AETHER_CLUSTER"), filepath.Join(root, ".build/cluster"))
 }
 
 func (c Cluster) path(name string) string { return filepath.Join(c.dir, name) }

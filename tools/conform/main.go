@@ -36,7 +36,7 @@ type settings struct {
 
 func main() {
 	s := settings{}
-	flag.StringVar(&s.dir, "dir", ".build/cluster", "cluster directory")
+	flag.StringVar(&s.dir, "dir", cluster.DefaultDir("."), "cluster directory")
 	flag.StringVar(&s.out, "out", ".build/conformance", "directory for binaries, images and logs")
 	flag.StringVar(&s.report, "report", module+"/report.yaml", "file for the report of the last run")
 	flag.StringVar(&s.only, "run", "", "regular expression that selects tests (default: run all tests and write a report)")

@@ -41,7 +41,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("ctl", flag.ContinueOnError)
-	dir := flags.String("dir", ".build/cluster", "cluster directory")
+	dir := flags.String("dir", cluster.DefaultDir("."), "cluster directory")
 	nodes := flags.Int("nodes", 2, "number of nodes")
 	envoy := flags.String("envoy", "", "install: the Envoy binary")
 	values := flags.String("values", "", "install: Helm values file")

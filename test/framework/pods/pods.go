@@ -40,7 +40,7 @@ func New(t testing.TB) *Rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := cluster.In(filepath.Join(root, ".build/cluster"))
+	c, err := cluster.In(cluster.DefaultDir(root))
 	if err != nil {
 		t.Fatal(err)
 	}
