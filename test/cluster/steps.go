@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/cluster/image"
 	"aether.io/aether/test/cluster/network"
 	"aether.io/aether/test/cluster/node"
+	"aether.io/aether/test/cluster/supervise"
 )
 
 // waitTimeout limits each wait. A whole cold start takes about a minute on two busy cores.
@@ -146,6 +147,8 @@ func (c Cluster) ctr(ctx context.Context, n network.Node, stdin *os.File, args .
 // stderr.
 func (c Cluster) Kubectl(ctx context.Context, input string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, c.path("kubectl"), append([]string{"--kubeconfig", c.Kubeconfig()}, args...)...)
+	// The default cache is keyed by the server's address, which all test clusters share.
+	cmd.Env = append(os.Environ(), "KUBECACHEDIR="+c.path("kubectl-cache"), supervise.LessGC)
 	cmd.Stdin = strings.NewReader(input)
 	return output(cmd)
 }

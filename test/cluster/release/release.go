@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/cluster/supervise"
 )
 
 // The names that the installation guide recommends.
@@ -153,7 +154,7 @@ func (r Release) Install(ctx context.Context, name, chart string, args ...string
 func (r Release) Helm(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, r.Config.Helm, append([]string{"--kubeconfig", r.Cluster.Kubeconfig(), "--namespace", Namespace}, args...)...)
 	home := filepath.Join(filepath.Dir(r.Cluster.Kubeconfig()), "helm-home")
-	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home)
+	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, "KUBECACHEDIR="+home, supervise.LessGC)
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("helm %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(string(exit.Stderr)))

@@ -23,6 +23,9 @@ import (
 // ErrUnknown means that the group has no program with the given name.
 var ErrUnknown = errors.New("no such program")
 
+// LessGC is an environment entry that makes a Go program use more memory and less CPU time.
+const LessGC = "GOGC=300"
+
 // maxLog is the size above which a log is truncated when its program starts.
 const maxLog = 64 << 20 // bytes
 
@@ -207,7 +210,7 @@ func (o *output) attach(c Command) *exec.Cmd {
 		flags |= os.O_TRUNC
 	}
 	cmd := exec.CommandContext(context.Background(), c.Args[0], c.Args[1:]...) // the supervisor stops it gracefully
-	cmd.Env = append(os.Environ(), c.Env...)
+	cmd.Env = slices.Concat([]string{LessGC}, os.Environ(), c.Env)
 	if f, err := os.OpenFile(o.path, flags, 0o644); err == nil {
 		o.file, cmd.Stdout, cmd.Stderr = f, f, f
 	}

@@ -43,7 +43,7 @@ var Kinds = []Kind{KeepAlive, Fresh, HTTP2, WebSocket}
 
 const (
 	// requestInterval is the default minimum interval between a client's requests.
-	requestInterval = 10 * time.Millisecond
+	requestInterval = 20 * time.Millisecond
 	// clientsPerKind is the number of clients of each kind. A single client might reach only one replica.
 	clientsPerKind = 2
 	// requestTimeout limits one request, and therefore how long Stop can take.
@@ -87,7 +87,7 @@ type Config struct {
 	Address  string        // host:port
 	Host     string        // the HTTP Host header
 	Kinds    []Kind        // default [Kinds]
-	Interval time.Duration // minimum interval between a client's requests; default 10 ms
+	Interval time.Duration // minimum interval between a client's requests; default 20 ms
 }
 
 func (c Config) client(k Kind) client {

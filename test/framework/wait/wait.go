@@ -19,11 +19,11 @@ import (
 const DefaultTimeout = time.Minute
 
 // The pause between checks is a tenth of the time waited so far, from minPause to maxPause. After a slow
-// check it is as long as the check, up to maxSlowPause, which leaves the CPU to the programs under test.
+// check it is three times as long as the check, up to maxSlowPause, which leaves the CPU to the programs under test.
 const (
 	minPause     = 2 * time.Millisecond
 	maxPause     = 100 * time.Millisecond
-	maxSlowPause = 500 * time.Millisecond
+	maxSlowPause = time.Second
 )
 
 // Poll calls check, the first time at once, until it returns nil or an error from Stop, or until ctx is done.
@@ -43,7 +43,7 @@ func poll(ctx context.Context, check func(context.Context) error, fixedPause tim
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
-		pause := max(minPause, min(time.Since(start)/10, maxPause), min(time.Since(began), maxSlowPause))
+		pause := max(minPause, min(time.Since(start)/10, maxPause), min(3*time.Since(began), maxSlowPause))
 		select {
 		case <-ctx.Done():
 			return last

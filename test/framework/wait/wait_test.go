@@ -69,8 +69,8 @@ func TestWaitEndsPromptlyWithFewChecks(t *testing.T) {
 		"at once":           {0, 0, 0, 1},
 		"soon":              {9 * ms, 0, 11 * ms, 6},
 		"late":              {30 * time.Second, 0, 30100 * ms, 350},
-		"a slow check":      {10 * time.Second, 250 * ms, 10500 * ms, 21},
-		"a check that hung": {6 * time.Second, 5 * time.Second, 10500 * ms, 2},
+		"a slow check":      {10 * time.Second, 250 * ms, 11 * time.Second, 11},
+		"a check that hung": {6 * time.Second, 5 * time.Second, 11 * time.Second, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
