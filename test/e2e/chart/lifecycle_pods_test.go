@@ -66,9 +66,14 @@ func TestPodsProxyRestartLosesNoRequests(t *testing.T) {
 	flow.Stop(t)
 }
 
-// Version 0.1.0 has no mesh, so the test first disables it, with the backends enrolled.
-func TestPodsUpgradeAndRollbackLoseNoRequests(t *testing.T) {
+func TestPodsDisablingTheMeshLosesNoRequests(t *testing.T) {
 	r, address := serving(t)
+	disableMesh(r, address)
+}
+
+// disableMesh enrolls the backends, and then disables the mesh under traffic until the test ends.
+func disableMesh(r *pods.Rig, address string) {
+	r.Helper()
 	original := r.Release
 	original.TakeOver = true
 	r.Cleanup(func() {
@@ -77,13 +82,18 @@ func TestPodsUpgradeAndRollbackLoseNoRequests(t *testing.T) {
 		}
 	})
 	enroll(r)
-	leaving := traffic.Start(t, address, host)
+	leaving := traffic.Start(r, address, host)
 	r.Mesh = false
 	if err := r.Install(r.Context(), release.Name, chart(r), "--set", "mesh.removal.drainSeconds=2"); err != nil {
-		t.Fatal(err)
+		r.Fatal(err)
 	}
 	checkMeshIsRemoved(r)
-	leaving.Stop(t)
+	leaving.Stop(r)
+}
+
+func TestPodsLongUpgradeFromTheFirstReleaseAndRollbackLoseNoRequests(t *testing.T) {
+	r, address := serving(t)
+	disableMesh(r, address) // version 0.1.0 has none
 
 	before := previous(r)
 	if err := before.Up(r.Context()); err != nil {
