@@ -46,10 +46,12 @@ TESTFLAGS ?=
 TEST_ENV  := AETHER_PROGRAMS='$(CURDIR)/bin'
 # Vet is off because lint runs it.
 TEST_ARGS := -vet=off
+# The linker and the tests use about 15% less CPU time when they collect garbage less often.
+LESS_GC   := GOGC=300
 # Many tests wait more than they compute, so more of them run at once than a small machine has cores.
 # The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
 # them so that they link faster. By default, a binary with the race detector sleeps for a second before it exits.
-RACE_TEST := $(TEST_ENV) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4 \
+RACE_TEST := $(TEST_ENV) $(LESS_GC) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4 \
              -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
 # These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
 SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/source/manifest/... ./internal/source/validate/...
@@ -99,7 +101,7 @@ static: check-generate lint cross-check generator-test lint-workflows ## run the
 
 .PHONY: e2e
 e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
-	@$(STAGES) e2e-programs -- cluster-self-test -- 'installed-test upgrade-test' 'apiserver-test mesh-pods-test' chart-pods-test
+	@$(STAGES) e2e-programs -- cluster-self-test -- 'installed-test upgrade-test' 'apiserver-test chart-test'
 
 .PHONY: e2e-programs
 e2e-programs: component-programs cluster-programs cluster-packages
@@ -114,7 +116,7 @@ e2e-full: e2e ## run e2e and the long scenarios: other ways to install, database
 
 .PHONY: unit
 unit: build $(RUNNER) ## run the unit tests
-	@$(GOTESTSUM) $(TEST_ARGS) $(TESTFLAGS) $(NO_RACE)
+	@$(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) $(TESTFLAGS) $(NO_RACE)
 	@$(RACE_TEST) $(TESTFLAGS) $(call concurrent)
 
 .PHONY: unit-and-component
@@ -122,7 +124,7 @@ unit-and-component: no-race-test race-test
 
 .PHONY: no-race-test
 no-race-test: $(EMBEDDED) envoy $(RUNNER)
-	@$(GOTESTSUM) $(TEST_ARGS) -timeout 20m -tags component $(TESTFLAGS) $(NO_RACE)
+	@$(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -tags component $(TESTFLAGS) $(NO_RACE)
 
 .PHONY: race-test
 race-test: component-programs $(RUNNER)
@@ -229,10 +231,10 @@ cluster-up: $(CLUSTER) envoy $(if $(filter none,$(CHART)),,build) ## start the t
 cluster-down: $(CLUSTER) ## remove the test cluster
 	@$(CLUSTER) down
 
-# Also removes the clusters that an interrupted stage left in other network namespaces.
+# Also removes the cluster that an interrupted chart-test left.
 .PHONY: clusters-down
 clusters-down:
-	@for dir in $(wildcard .build/cluster .build/clusters/*/); do AETHER_CLUSTER="$(CURDIR)/$$dir" $(MAKE) cluster-down; done
+	@for dir in $(wildcard .build/cluster $(CHART_CLUSTER)); do AETHER_CLUSTER="$(CURDIR)/$$dir" $(MAKE) cluster-down; done
 
 .PHONY: cluster-load
 cluster-load: $(CLUSTER) ## load image archives into the test cluster (IMAGES="a.tar b.tar")
@@ -250,8 +252,9 @@ cluster-packages: $(CLUSTER)
 # cluster from cluster-up. A network namespace holds one cluster.
 CLUSTER_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_cluster_test.go' -not -path './.build/*'))
 PODS          := $(sort $(dir $(shell find . -name '*_pods_test.go' -not -path './.build/*')))
-# The pod tests of these packages mostly wait for rollouts, so each package gets its own cluster.
-ISOLATED      := chart mesh
+# These tests mostly wait for rollouts, so make e2e gives them a second cluster.
+CHART_PODS    := ./test/e2e/chart/
+CHART_CLUSTER := .build/chart-cluster
 CLUSTER_TEST  := $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 $(TEST_ARGS) -timeout 30m -tags cluster
 # These packages check that a cluster leaves nothing on the host, so they run one at a time.
 SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
@@ -274,19 +277,16 @@ upgrade-test: e2e-programs ## e2e stage: upgrade a cluster from the latest relea
 	$(CLUSTER_TEST) -exec '$(CURDIR)/tools/make/isolated.sh' $(TESTFLAGS) ./test/e2e/upgrade
 
 .PHONY: installed-test
-installed-test: ## e2e stage: run conformance and the short pod tests on one new test cluster
-	@$(call on-new-cluster,conformance pods-test RUNS=1 REPORT=.build/conformance/report.yaml \
-	  PODS='$(filter-out $(ISOLATED:%=./test/e2e/%/),$(PODS))')
+installed-test: ## e2e stage: run conformance and all pod tests but the chart's on one new test cluster
+	@$(call on-new-cluster,conformance pods-test RUNS=1 REPORT=.build/conformance/report.yaml PODS='$(filter-out $(CHART_PODS),$(PODS))')
 
-.PHONY: $(ISOLATED:%=%-pods-test) isolated-pods-test
-chart-pods-test: ## e2e stage: run the chart's pod tests on a new cluster, in its own network namespace
-mesh-pods-test: ## e2e stage: run the mesh's pod tests on a new cluster, in its own network namespace
-$(ISOLATED:%=%-pods-test): %-pods-test: e2e-programs
+.PHONY: chart-test chart-test-in-namespace
+chart-test: e2e-programs ## e2e stage: run the chart's pod tests on a new cluster, in its own network namespace
 	@$(GO) mod download
-	@AETHER_CLUSTER='$(CURDIR)/.build/clusters/$*' tools/make/isolated.sh $(MAKE) isolated-pods-test PODS=./test/e2e/$*/
+	@AETHER_CLUSTER='$(CURDIR)/$(CHART_CLUSTER)' tools/make/isolated.sh $(MAKE) chart-test-in-namespace
 
-isolated-pods-test:
-	@$(call on-new-cluster,pods-test)
+chart-test-in-namespace:
+	@$(call on-new-cluster,pods-test PODS=$(CHART_PODS))
 
 .PHONY: pods-test
 pods-test: cluster-programs ## run the tests that need Aether's pods (after cluster-up; PODS=packages)
