@@ -24,7 +24,7 @@ import (
 func (s tree) unpack(name string) (contents map[string][]byte, modes map[string]int64) {
 	s.t.Helper()
 	r, err := gzip.NewReader(bytes.NewReader(s.read(name)))
-	check(s.t, err)
+	must.NoError(s.t, err)
 	return untar(s.t, r)
 }
 

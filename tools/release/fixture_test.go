@@ -62,7 +62,7 @@ func (s tree) output(name string) string { return filepath.Join(s.root, "dist", 
 func (s tree) read(name string) []byte {
 	s.t.Helper()
 	data, err := os.ReadFile(s.output(name))
-	check(s.t, err)
+	must.NoError(s.t, err)
 	return data
 }
 

@@ -36,16 +36,16 @@ var machines = map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AA
 func (s tree) savedImage(program, arch string) v1.Image {
 	s.t.Helper()
 	tag, err := name.NewTag("aether.io/" + program + ":v1.2.3")
-	check(s.t, err)
+	must.NoError(s.t, err)
 	image, err := tarball.ImageFromPath(s.output("images/linux-"+arch+"/"+program+".tar"), &tag)
-	check(s.t, err)
+	must.NoError(s.t, err)
 	return image
 }
 
 func (s tree) checkValues(want imageValues) {
 	s.t.Helper()
 	var got values
-	check(s.t, yaml.UnmarshalStrict(s.read(valuesFile), &got))
+	must.NoError(s.t, yaml.UnmarshalStrict(s.read(valuesFile), &got))
 	if diff := cmp.Diff(map[string]imageValues{"agent": want}, got.Images); diff != "" {
 		s.t.Errorf("values (-want +got):\n%s", diff)
 	}
