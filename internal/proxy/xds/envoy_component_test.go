@@ -307,10 +307,10 @@ func TestEnvoyIsConfigured(t *testing.T) {
 	r.clean(r.apply(true))
 	r.want(host(0), 200)
 	r.want("other.test", 404)
-	o := r.srv.Observed()
-	if !o.Configured || !o.EnvoyConnected || o.EnvoyVersion != "1.40.0" || !slices.Equal(o.BoundPorts, []uint32{uint32(r.port)}) {
-		t.Errorf("observed %+v", o)
-	}
+	// The server learns of the bound port by polling, so Envoy can serve before that.
+	r.until("configured, with the port bound", func(o resource.Observed) bool {
+		return o.Configured && o.EnvoyConnected && o.EnvoyVersion == "1.40.0" && slices.Equal(o.BoundPorts, []uint32{uint32(r.port)})
+	})
 }
 
 func TestNewHostAndClusterWithoutAGap(t *testing.T) {
