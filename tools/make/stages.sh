@@ -5,17 +5,19 @@
 #
 # Each argument is a lane, whose targets run one after the other. Lanes run at the same time, and "--" waits
 # for them. Each line of output starts with the name of its stage. After a failure, the lanes that have
-# started finish, and nothing runs after the next "--".
+# started finish, and nothing runs after the next "--". The output then ends with the first message of each failed
+# test, because a test's logs can fill the part of the output that a CI system shows.
 set -uo pipefail
 
-results=$(mktemp)
-trap 'rm -f "$results"' EXIT
+logs=$(mktemp -d)
+results=$logs/results
+trap 'rm -rf "$logs"' EXIT
 
 lane() {
 	local stage began result
 	for stage in $1; do
 		began=$SECONDS result=passed
-		"${MAKE:-make}" "$stage" 2>&1 | sed -u "s/^/[$stage] /" || result=FAILED
+		"${MAKE:-make}" "$stage" 2>&1 | tee "$logs/$stage.log" | sed -u "s/^/[$stage] /" || result=FAILED
 		printf '%-22s %s %s  %s\n' "$stage" "$(clock "$began")" "$(clock $((SECONDS - began)))" "$result" >>"$results"
 	done
 }
@@ -35,4 +37,7 @@ done
 printf '\n%-22s %6s %6s\n' stage start time
 cat "$results"
 printf '%-22s %6s %s\n' total '' "$(clock "$SECONDS")"
-! failed
+if failed; then
+	grep -hE -A2 --no-group-separator '^ *(===|---) FAIL' "$logs"/*.log | cut -c1-200 | head -30
+	exit 1
+fi
