@@ -304,6 +304,10 @@ mesh:
   enabled: false
   # Name of this cluster in endpoint records, etcd keys and telemetry. Each cluster of a mesh needs its own.
   clusterName: aether
+  # Quota for the estimated memory that one namespace's Services and their routes use on each node. Services over
+  # the quota stay outside the mesh, newest first. 0 disables the quota. null means 3/8 of
+  # mesh.agent.envoy.resources.limits.memory, which is 384Mi by default, or 1536Mi without that limit.
+  memoryPerNamespace: null
   # The container runtime's CNI directories on each node. Both must exist.
   cni:
     # Directory of CNI plugin binaries.

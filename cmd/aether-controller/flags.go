@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/meshquota"
 	sourcekube "aether.io/aether/internal/source/kube"
 )
 
@@ -35,6 +36,7 @@ type flags struct {
 	kubeconfig      string
 	proxyTemplate   string
 	sharedMemory    string
+	meshMemory      string
 	caMode          string
 	watchNamespaces []string
 	metricsEnabled  bool
@@ -73,6 +75,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.cluster.RegistrarSelector, "registrar-selector", "app.kubernetes.io/component=registrar", "cluster: labels of the mesh registrar pods")
 	s.StringVar(&f.cluster.StartupTaint, "startup-taint", "", "cluster: key of a taint to remove from each node once its mesh agent is Ready; if empty, the controller needs no permission on nodes")
 	s.StringVar(&f.proxyTemplate, "proxy-template", "", "cluster: file with the shared proxies' pod template, used as the base for dedicated proxies; if empty, dedicated Gateways are disabled")
+	s.StringVar(&f.meshMemory, "mesh-memory", resource.NewQuantity(meshquota.Default, resource.BinarySI).String(), "per-namespace quota for the estimated memory that Services and their routes use on each node of the mesh, as a Kubernetes quantity; 0 means unlimited")
 	s.StringVar(&f.sharedMemory, "shared-proxy-memory", resource.NewQuantity(routing.DefaultSharedMemory, resource.BinarySI).String(), "per-namespace quota for the estimated memory that routes use in each shared Envoy, as a Kubernetes quantity; 0 means unlimited")
 	s.IntVar(&f.common.SharedProxyListeners, "shared-proxy-listeners", routing.DefaultSharedListeners, "per-namespace quota for the listeners of Gateways and ListenerSets on the shared proxies; 0 means unlimited")
 	s.IntVar(&f.common.SharedProxyCertificates, "shared-proxy-certificates", routing.DefaultSharedCertificates, "per-namespace quota for the certificateRefs of those listeners; 0 means unlimited")
@@ -153,7 +156,7 @@ func (f *flags) environment(lookup func(string) (string, bool), s *pflag.FlagSet
 	return nil
 }
 
-// check validates the flag values and parses the memory quota.
+// check validates the flag values and parses the memory quotas.
 func (f *flags) check() error {
 	var errs []error
 	rejectIf := func(bad bool, text string, args ...any) {
@@ -179,6 +182,9 @@ func (f *flags) check() error {
 	memory, err := resource.ParseQuantity(f.sharedMemory)
 	rejectIf(err != nil || memory.Sign() < 0, "--shared-proxy-memory %q must be a non-negative quantity, such as 256Mi", f.sharedMemory)
 	f.common.SharedProxyMemory = memory.Value()
+	memory, err = resource.ParseQuantity(f.meshMemory)
+	rejectIf(err != nil || memory.Sign() < 0, "--mesh-memory %q must be a non-negative quantity, such as 256Mi", f.meshMemory)
+	f.common.MeshMemory = memory.Value()
 	rejectIf(f.common.SharedProxyListeners < 0, "--shared-proxy-listeners %d is negative", f.common.SharedProxyListeners)
 	rejectIf(f.common.SharedProxyCertificates < 0, "--shared-proxy-certificates %d is negative", f.common.SharedProxyCertificates)
 	domain, err := svid.ParseTrustDomain(f.common.TrustDomain)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"aether.io/aether/internal/identity/svid"
@@ -15,6 +16,7 @@ import (
 	"aether.io/aether/internal/mesh/registrar/kube"
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/otlpflag"
+	"aether.io/aether/internal/routing/meshquota"
 )
 
 // The values of --registry-backend.
@@ -34,6 +36,7 @@ type flags struct {
 	spireTrustDomain      string
 	spireEnabled          bool
 	backend               string
+	meshMemory            string
 	kubeconfig            string
 	watchNamespaces       []string
 	metricsEnabled        bool
@@ -60,6 +63,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.DurationVar(&f.kube.SyncInterval, "sync-interval", kube.DefaultSyncInterval, "interval at which each watch is checked against the backend, and listed again if it is out of date; changes do not wait for it")
 	s.StringVar(&f.kube.Join.ClusterName, "cluster-name", "aether", "name of this cluster in endpoint records and etcd keys; must be unique among the clusters that share an etcd")
 	s.StringVar(&f.kube.Join.MeshDomain, "mesh-domain", "aether.internal", "DNS suffix of mesh hostnames, <service>.<namespace>.<mesh-domain>")
+	s.StringVar(&f.meshMemory, "mesh-memory", resource.NewQuantity(meshquota.Default, resource.BinarySI).String(), "per-namespace quota for the estimated memory that Services use on each node, as a Kubernetes quantity; 0 means unlimited; must match the controller's")
 	s.BoolVar(&f.spireEnabled, "spire-enabled", false, "SPIRE issues the SVIDs of pods; the registrar's own connections always use the built-in CA")
 	s.StringVar(&f.spireTrustDomain, "spire-trust-domain", "", "trust domain of the mesh, if SPIRE issues its SVIDs; must match the controller's")
 	s.StringVar(&f.kubeconfig, "kubeconfig", "", "path to a kubeconfig file; if empty, use the in-cluster configuration")
@@ -102,6 +106,9 @@ func (f *flags) complete() error {
 	rejectIf(f.kube.SyncInterval <= 0, "--sync-interval %s is not positive", f.kube.SyncInterval)
 	rejectIf(f.kube.Join.ClusterName == "", "--cluster-name must not be empty")
 	rejectIf(len(validation.IsDNS1123Subdomain(f.kube.Join.MeshDomain)) > 0, "--mesh-domain %q is not a lower-case DNS name", f.kube.Join.MeshDomain)
+	memory, err := resource.ParseQuantity(f.meshMemory)
+	rejectIf(err != nil || memory.Sign() < 0, "--mesh-memory %q must be a non-negative quantity, such as 256Mi", f.meshMemory)
+	f.kube.Join.Quota = memory.Value()
 	for _, n := range f.watchNamespaces {
 		rejectIf(len(validation.IsDNS1123Label(n)) > 0, "--watch-namespaces: %q is not a valid namespace name", n)
 	}

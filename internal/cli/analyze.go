@@ -232,6 +232,9 @@ func (a *analysis) readSettings(ctx context.Context, cluster *remote.Installatio
 	if memory, err := resource.ParseQuantity(s.SharedMemory); err == nil {
 		limits.SharedMemory = memory.Value()
 	}
+	if memory, err := resource.ParseQuantity(s.MeshMemory); err == nil {
+		limits.MeshMemory = memory.Value()
+	}
 	if n, err := strconv.Atoi(s.SharedListeners); err == nil {
 		limits.SharedListeners = n
 	}

@@ -26,6 +26,7 @@ type Config struct {
 	AccessLog         string // access log path on the proxies; empty disables it
 	SystemCAFile      string // path of the system CA certificates on the proxies
 	SharedProxyMemory int64  // per-namespace route quota on shared proxies, in bytes; 0 is unlimited
+	MeshMemory        int64  // per-namespace quota for Services and their routes on each node, in bytes; 0 is unlimited
 
 	SharedProxyListeners    int // per-namespace listener quota on shared proxies; 0 is unlimited
 	SharedProxyCertificates int // per-namespace quota of certificateRefs on shared proxies; 0 is unlimited

@@ -30,7 +30,7 @@ func (c *controller) setupRouting() error {
 		AccessLogPath: c.cfg.AccessLog, TrustFile: c.cfg.SystemCAFile, System: c.cfg.system(), Collector: c.collector(),
 		GatewayServices: !standalone, Standalone: standalone, SharedMemory: c.cfg.SharedProxyMemory, SharedWorkers: workers,
 		SharedListeners: c.cfg.SharedProxyListeners, SharedCertificates: c.cfg.SharedProxyCertificates, SharedOnly: c.cfg.sharedOnly(),
-		Mesh: c.cfg.mesh(), TrustDomain: c.cfg.meshTrustDomain(), Namespaces: c.cfg.namespaces(),
+		Mesh: c.cfg.mesh(), MeshMemory: c.cfg.MeshMemory, TrustDomain: c.cfg.meshTrustDomain(), Namespaces: c.cfg.namespaces(),
 	})
 	if err != nil {
 		return err
@@ -70,10 +70,16 @@ func (f statusFanout) Update(statuses []routing.Status) {
 	f.exportHealth.Update(statuses)
 }
 
-// recorderFanout also passes quarantined objects to the Event reporter.
+// recorderFanout also passes quarantined objects and Services over the mesh quota to the Event reporter.
 type recorderFanout struct {
 	pipeline.Recorder
 	events *events.Reporter
+}
+
+// Record implements [pipeline.Recorder].
+func (f recorderFanout) Record(b pipeline.Batch, d routing.Delta) {
+	f.Recorder.Record(b, d)
+	f.events.UpdateOverQuota(d.OverQuota)
 }
 
 // SetRejected implements [pipeline.Recorder].

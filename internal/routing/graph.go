@@ -59,6 +59,9 @@ type Config struct {
 	// Mesh enables the service mesh: the scopes of the agents, and routes attached to Services. The caller
 	// must then also apply changes of [PodKind].
 	Mesh bool
+	// MeshMemory limits the estimated memory that one namespace's Services and their routes use on each node,
+	// in bytes. Zero means no limit. It must equal the registrar's.
+	MeshMemory int64
 	// TrustDomain is the SPIFFE trust domain of pod identities. Mesh requires it.
 	TrustDomain string
 	// Namespaces lists the watched namespaces. Nil means all. No other namespace can join the mesh.
@@ -89,6 +92,7 @@ type Delta struct {
 	Resources      map[scope.Scope]resource.Delta // scopes in which a resource or its origin changed
 	Statuses       []Status                       // changed statuses, sorted by key
 	Infrastructure map[key.Name]*infra.Spec       // changed infrastructure by Gateway; nil means delete
+	OverQuota      map[object.Key]string          // changed messages for Services over MeshMemory; empty means resolved
 }
 
 // Graph holds the objects and all values derived from them. It is not safe for concurrent use.
@@ -127,8 +131,8 @@ func New(c Config) (*Graph, error) {
 	if c.Mesh && c.TrustDomain == "" {
 		return nil, errors.New("routing: the mesh requires a trust domain")
 	}
-	if c.SharedMemory < 0 {
-		return nil, fmt.Errorf("routing: the namespace memory quota must not be negative, got %d bytes", c.SharedMemory)
+	if least := min(c.SharedMemory, c.MeshMemory); least < 0 {
+		return nil, fmt.Errorf("routing: the namespace memory quota must not be negative, got %d bytes", least)
 	}
 	if c.SharedListeners < 0 || c.SharedCertificates < 0 {
 		return nil, fmt.Errorf("routing: the namespace quotas must not be negative, got %d listeners and %d certificates", c.SharedListeners, c.SharedCertificates)
@@ -159,6 +163,7 @@ func New(c Config) (*Graph, error) {
 			SharedCertificates: c.SharedCertificates,
 			SharedWorkers:      c.SharedWorkers,
 			Mesh:               c.Mesh,
+			MeshMemory:         c.MeshMemory,
 			TrustDomain:        c.TrustDomain,
 			Namespaces:         slices.Clone(c.Namespaces),
 		}),
@@ -282,6 +287,14 @@ func (g *Graph) recompute() Delta {
 		}
 		if d.Infrastructure[c.Key] = &c.Value; c.Deleted {
 			d.Infrastructure[c.Key] = nil
+		}
+	}
+	for _, c := range changed.OverQuota {
+		if d.OverQuota == nil {
+			d.OverQuota = map[object.Key]string{}
+		}
+		if d.OverQuota[c.Key] = c.Value; c.Deleted {
+			d.OverQuota[c.Key] = ""
 		}
 	}
 	return d

@@ -71,6 +71,9 @@ spec:
             {{- if not (kindIs "invalid" .Values.sharedProxy.certificatesPerNamespace) }}
             - --shared-proxy-certificates={{ int64 .Values.sharedProxy.certificatesPerNamespace }}
             {{- end }}
+            {{- if include "aether.mesh" . }}
+            - --mesh-memory={{ include "aether.meshMemory" . }}
+            {{- end }}
             {{- if not (include "aether.dedicated" .) }}
             - --dedicated-gateways=false
             {{- end }}

@@ -8,6 +8,7 @@
 {{- end }}
 {{- if include "aether.mesh" . }}
 {{- include "aether.checkMesh" . }}
+{{- include "aether.checkMeshMemory" . }}
 {{- $c := dict "root" . "component" "registrar" }}
 {{- $labels := printf "labels:%s" (include "aether.labels" $c | nindent 2) }}
 {{- $registrar := .Values.mesh.registrar }}
@@ -110,6 +111,7 @@ spec:
             - --pod-name=$(POD_NAME)
             - --discovery-endpoint=https://{{ include "aether.discoveryHost" . }}:{{ .Values.discovery.port }}
             - --grpc-address=:8443
+            - --mesh-memory={{ include "aether.meshMemory" . }}
             - --registry-backend={{ $registrar.backend | default "kubernetes" }}
             {{- if include "aether.etcd" . }}
             - {{ printf "--etcd-endpoints=%s" (join "," $registrar.etcd.endpoints) | quote }}

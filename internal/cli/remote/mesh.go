@@ -23,8 +23,8 @@ type Settings struct {
 	Watched     []string // empty means all namespaces
 
 	SharedOnly bool // dedicatedGateways.enabled is false
-	// The per-namespace quotas on shared proxies, as flag values. Empty means the default.
-	SharedMemory, SharedListeners, SharedCertificates string
+	// The per-namespace quotas, as flag values. Empty means the default.
+	SharedMemory, SharedListeners, SharedCertificates, MeshMemory string
 }
 
 // Namespace returns the release namespace.
@@ -54,6 +54,7 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 	s.SharedMemory = FlagValue(controller, "--shared-proxy-memory")
 	s.SharedListeners = FlagValue(controller, "--shared-proxy-listeners")
 	s.SharedCertificates = FlagValue(controller, "--shared-proxy-certificates")
+	s.MeshMemory = FlagValue(controller, "--mesh-memory")
 	if !s.MeshEnabled {
 		return s, nil
 	}

@@ -1,5 +1,5 @@
-// Package enrollment handles the two requests that an agent sends about a pod on its node: to sign the
-// pod's SVID, and to write the pod's Meshed condition. It authorizes both against the controller's own
+// Package enrollment handles the requests that an agent sends about a pod on its node: to sign the pod's SVID,
+// to write its Meshed condition, and to record an Event. It authorizes them against the controller's own
 // view of the pod, so a compromised node gains only the identities of the meshed pods that run on it.
 // Every controller replica handles requests. Package discovery/server authenticates the caller.
 package enrollment
@@ -90,7 +90,7 @@ func New(c Config) (*Service, error) {
 	}
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	s := &Service{c: c, agentID: agent.String(), buckets: lru.New(maxBuckets), requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "aether_mesh_workload_requests_total", Help: "Requests from agents to sign a pod's SVID or write its Meshed condition, by method and gRPC status code.",
+		Name: "aether_mesh_workload_requests_total", Help: "Requests from agents to sign a pod's SVID, write its Meshed condition or record an Event, by method and gRPC status code.",
 	}, []string{"method", "code"})}
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(s.requests); err != nil {

@@ -72,7 +72,7 @@ func (s *Service) admit(pod *corev1.Pod, req *discoveryv1.ReportWorkloadRequest)
 
 // recordEvent warns of a new condition that means that the pod was or is unprotected.
 func (s *Service) recordEvent(pod *corev1.Pod, c Condition) {
-	about := corev1.ObjectReference{APIVersion: "v1", Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID}
+	about := reference(pod)
 	switch {
 	case c.Meshed && c.Reason == mesh.ReasonEnrolledWhileRunning:
 		s.c.Warn(about, c.Reason, "the pod joined the mesh while running; its traffic was not protected until now, and connections that are already open stay unencrypted")

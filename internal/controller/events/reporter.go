@@ -1,6 +1,6 @@
 // Package events decides which Kubernetes Events the controller emits: for quarantined routes,
-// invalid Aether objects and rejected bootstrap requests. Package kube/event rate-limits and
-// writes them.
+// invalid Aether objects, Services over the mesh quota and rejected bootstrap requests. Package
+// kube/event rate-limits and writes them.
 package events
 
 import (
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -28,6 +29,7 @@ const (
 	ReasonQuarantined       = "Quarantined"
 	ReasonTrustConflict     = "TrustBundleNotOurs"
 	ReasonReleasesOverlap   = "ReleasesOverlap"
+	ReasonMeshQuotaExceeded = "MeshQuotaExceeded"
 	ReasonInvalid           = configv1.MeshConfigReasonInvalidConfig
 	ReasonValid             = "ValidConfig"
 )
@@ -48,6 +50,7 @@ type Reporter struct {
 	mu          sync.Mutex
 	quarantined map[object.Key]string // replaced, never modified
 	invalid     map[object.Key]invalidObject
+	overQuota   map[object.Key]string
 }
 
 // invalidObject identifies the stored version of an object and says why it failed validation.
@@ -61,7 +64,7 @@ func New(c Config) *Reporter {
 	if c.Record == nil {
 		c.Record = func(event.Event) {}
 	}
-	return &Reporter{c: c, wake: run.NewSignal(), invalid: map[object.Key]invalidObject{}}
+	return &Reporter{c: c, wake: run.NewSignal(), invalid: map[object.Key]invalidObject{}, overQuota: map[object.Key]string{}}
 }
 
 // Warn emits a Warning Event about an object.
@@ -114,21 +117,26 @@ func (r *Reporter) Observe(changes []object.Change) {
 }
 
 // Run emits an Event when an object is quarantined, becomes invalid or becomes valid again, and
-// when the reason changes. Only the leader calls it. It returns when ctx is done.
+// when the reason changes. It repeats the Events of the mesh quota. Only the leader calls it. It returns when ctx is done.
 func (r *Reporter) Run(ctx context.Context) error {
 	var lastQuarantined map[object.Key]string
 	var lastInvalid map[object.Key]invalidObject
+	reported, period := map[string][]string{}, time.NewTicker(quotaPeriod)
+	defer period.Stop()
 	for {
 		r.mu.Lock()
-		quarantined, invalid := r.quarantined, maps.Clone(r.invalid)
+		quarantined, invalid, overQuota := r.quarantined, maps.Clone(r.invalid), maps.Clone(r.overQuota)
 		r.mu.Unlock()
 		r.reportQuarantined(lastQuarantined, quarantined)
 		r.reportInvalid(lastInvalid, invalid)
+		r.reportOverQuota(overQuota, reported)
 		lastQuarantined, lastInvalid = quarantined, invalid
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-r.wake:
+		case <-period.C:
+			clear(reported)
 		}
 	}
 }

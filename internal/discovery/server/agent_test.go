@@ -80,6 +80,10 @@ func (echoCaller) Issue(_ context.Context, p fleet.Peer, _ *discoveryv1.IssueWor
 	return nil, status.Error(codes.Aborted, p.Identity+" "+p.Node)
 }
 
+func (echoCaller) Warn(context.Context, fleet.Peer, *discoveryv1.WarnWorkloadRequest) (*discoveryv1.WarnWorkloadResponse, error) {
+	return &discoveryv1.WarnWorkloadResponse{}, nil
+}
+
 func (echoCaller) Report(_ context.Context, p fleet.Peer, _ *discoveryv1.ReportWorkloadRequest) (*discoveryv1.ReportWorkloadResponse, error) {
 	return nil, status.Error(codes.Aborted, p.Identity+" "+p.Node)
 }

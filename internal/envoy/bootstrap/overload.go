@@ -35,14 +35,18 @@ const (
 	heapRefresh = 25 * time.Millisecond
 	// largeStreamLog2 makes streams that buffer at least 64 KiB eligible for a reset.
 	largeStreamLog2 = 16
+	meshStreamLog2  = 11
+
+	minMeshHeadroom = 2000 // connections
 )
 
 // Stages of an overload, as fractions of the heap budget.
 const (
-	reclaimAt = 0.75 // release free memory and start to shorten idle timeouts
-	resetAt   = 0.85 // start to reset the largest streams
-	refuseAt  = 0.90 // refuse new connections and requests
-	abortAt   = 0.95 // close connections that send more data
+	reclaimAt   = 0.75 // release free memory and start to shorten idle timeouts
+	meshResetAt = 0.80 // the counterpart of resetAt in the mesh
+	resetAt     = 0.85 // start to reset the largest streams
+	refuseAt    = 0.90 // refuse new connections and requests
+	abortAt     = 0.95 // close connections that send more data
 )
 
 // CheckMemoryLimit rejects a Config.MemoryLimit that is too low for Envoy to serve anything.
@@ -70,6 +74,42 @@ func (c Config) connectionLimit() uint64 {
 	return DefaultMaxConnections
 }
 
+// Limits holds the limits within which an agent keeps its Envoy. Zero means none.
+type Limits struct {
+	Memory      int64 // bytes of heap and kernel buffers together
+	Heap        int64 // bytes of heap at which Envoy refuses connections
+	Connections int64
+}
+
+// Limits returns the limits that follow from MemoryLimit and MaxConnections.
+func (c Config) Limits() Limits {
+	return Limits{
+		Memory: int64(c.MemoryLimit - min(reservedBytes, c.MemoryLimit/5) - c.MemoryLimit/20),
+		Heap:   int64(refuseAt * float64(c.heapBudget())), Connections: int64(c.connectionLimit()),
+	}
+}
+
+// refuseConnectionsAt returns the number of connections at which Envoy refuses more from any client. In the
+// mesh it is only a fallback, and leaves the agent time to close those of the heaviest namespace.
+func (c Config) refuseConnectionsAt() int64 {
+	limit := int64(c.connectionLimit())
+	if c.Mesh {
+		limit += max(limit/4, minMeshHeadroom)
+	}
+	return limit
+}
+
+// streamResets returns the size class from which HTTP/2 streams can be reset, and when that happens. Envoy has
+// eight classes, and includes one more at each eighth of the range. In the mesh, the largest class includes
+// every stalled stream, so that those are reset before the requests of other pods are refused. The range ends
+// at 1, because Envoy stops resetting at its end.
+func (c Config) streamResets() (smallestLog2 uint32, when []*overloadv3.Trigger) {
+	if c.Mesh {
+		return meshStreamLog2, between(meshResetAt, 1)
+	}
+	return largeStreamLog2, between(resetAt, abortAt)
+}
+
 // allocator makes tcmalloc return free memory to the kernel before it grows beyond the budget.
 func (c Config) allocator() *bootstrapv3.MemoryAllocatorManager {
 	if c.MemoryLimit == 0 {
@@ -80,7 +120,7 @@ func (c Config) allocator() *bootstrapv3.MemoryAllocatorManager {
 
 // overloadManager limits connections and, given a memory limit, sheds load as the heap fills.
 func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
-	connections, err := wire.Pack(&connectionsv3.DownstreamConnectionsConfig{MaxActiveDownstreamConnections: int64(c.connectionLimit())})
+	connections, err := wire.Pack(&connectionsv3.DownstreamConnectionsConfig{MaxActiveDownstreamConnections: c.refuseConnectionsAt()})
 	if err != nil {
 		return nil, err
 	}
@@ -97,15 +137,16 @@ func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_TRANSPORT_SOCKET_CONNECT, 2*time.Second),
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_HTTP_DOWNSTREAM_STREAM_IDLE, 10*time.Second),
 	}})
+	smallestStream, resets := c.streamResets()
 	return &overloadv3.OverloadManager{
 		RefreshInterval:     durationpb.New(heapRefresh),
 		ResourceMonitors:    append(monitors, monitor(heapMonitor, heap)),
-		BufferFactoryConfig: &overloadv3.BufferFactoryConfig{MinimumAccountToTrackPowerOfTwo: largeStreamLog2},
+		BufferFactoryConfig: &overloadv3.BufferFactoryConfig{MinimumAccountToTrackPowerOfTwo: smallestStream},
 		Actions: []*overloadv3.OverloadAction{
 			{Name: actionPrefix + "shrink_heap", Triggers: above(reclaimAt), TypedConfig: shrink},
 			// Timeouts are shortest whenever requests are refused, so idle clients cannot prolong that.
 			{Name: actionPrefix + "reduce_timeouts", Triggers: between(reclaimAt, refuseAt), TypedConfig: timers},
-			{Name: actionPrefix + "reset_high_memory_stream", Triggers: between(resetAt, abortAt)},
+			{Name: actionPrefix + "reset_high_memory_stream", Triggers: resets},
 			{Name: actionPrefix + "disable_http_keepalive", Triggers: above(refuseAt)},
 			{Name: actionPrefix + "stop_accepting_requests", Triggers: above(refuseAt)},
 		},

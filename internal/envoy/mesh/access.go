@@ -27,6 +27,9 @@ import (
 // Envoy selects a chain before the handshake reveals the caller. The caller therefore offers a hint for
 // each of its principals in ALPN. A false hint selects a chain that refuses the caller's certificate.
 
+// GrantSize is the estimated memory of a grant in Envoy, in bytes.
+const GrantSize = 32 << 10
+
 const applicationProtocolsKey = "envoy.network.application_protocols"
 
 // offerHints returns the filter state that sets the ALPN list of the pod's outbound TCP connections.

@@ -22,7 +22,7 @@ const (
 	connectTimeout = 2 * time.Second
 
 	// maxUpstream replaces Envoy's circuit breaker limits of 1024, because all pods share a cluster. The
-	// connection limits of the listeners protect the node.
+	// agent's budgets protect the node.
 	maxUpstream = 1 << 20
 
 	// applicationIdleTimeout closes idle connections before the application does (ADR 0044).
@@ -34,9 +34,17 @@ const (
 	maxConnectionAge = time.Hour
 
 	// Linux constants. They describe the node's platform, which may differ from this program's.
-	solSocket = 1
-	soMark    = 36
+	solSocket       = 1
+	soMark          = 36
+	ipprotoTCP      = 6
+	tcpNotSentLowat = 25
 )
+
+// limitUnsent keeps the kernel from queuing megabytes for each receiver that stalls. Unlike a fixed send
+// buffer, it does not limit the data in flight, and so not the throughput to distant peers.
+func limitUnsent() *corev3.SocketOption {
+	return &corev3.SocketOption{Level: ipprotoTCP, Name: tcpNotSentLowat, Value: &corev3.SocketOption_IntValue{IntValue: bufferLimit}}
+}
 
 // keepalive detects a lost peer within a minute. Nothing else would, because the mesh has no idle timeouts.
 func keepalive() wire.Keepalive {
@@ -59,7 +67,7 @@ func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryTy
 		UpstreamBindConfig: &corev3.BindConfig{
 			SourceAddress:        wire.SocketAddress("0.0.0.0", 0).GetSocketAddress(),
 			LocalAddressSelector: b.Extension("envoy.upstream.local_address_selector.filter_state_override", &overridev3.Config{}),
-			SocketOptions:        []*corev3.SocketOption{{Level: solSocket, Name: soMark, Value: &corev3.SocketOption_IntValue{IntValue: mesh.SocketMark}}},
+			SocketOptions:        []*corev3.SocketOption{{Level: solSocket, Name: soMark, Value: &corev3.SocketOption_IntValue{IntValue: mesh.SocketMark}}, limitUnsent()},
 		},
 	}
 }

@@ -19,9 +19,6 @@ const (
 	// that a pod's first call to a cluster succeeds while the agent is down.
 	prefetchCluster = "aether-identities"
 
-	// maxConnections limits each listener, so that one pod cannot use up the node's connections.
-	maxConnections = 10000
-
 	applicationTries = 3 // attempts per request; further attempts are left to the caller's Envoy
 )
 
@@ -67,16 +64,13 @@ func (n Node) Resources() ([]*resource.Resource, error) {
 	return b.result()
 }
 
-// runtime returns the telemetry settings of the pods' namespaces, and the listeners' connection limits and gates.
+// runtime returns the telemetry settings of the pods' namespaces, and the listeners' gates.
 func (n Node) runtime() envoy.Runtime {
 	r := envoy.Runtime{
 		AccessLogs: map[string]envoy.AccessLog{}, Traces: map[string]float64{}, JoinTraces: map[string]bool{},
-		PodStats: map[string]bool{}, Connections: map[string]uint32{}, Gates: map[string]bool{},
+		PodStats: map[string]bool{}, Gates: map[string]bool{},
 	}
 	for _, p := range n.Pods {
-		for _, role := range p.roles() {
-			r.Connections[p.listenerName(role)] = maxConnections
-		}
 		p.setGates(r.Gates)
 		t := n.Telemetry[p.Namespace]
 		r.AccessLogs[p.Namespace] = envoy.AccessLog{Enabled: t.GetAccessLogsEnabled(), SuccessSample: t.GetAccessLogSuccessSampleRate()}

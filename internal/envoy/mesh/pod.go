@@ -167,6 +167,7 @@ func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
 	l := &listenerv3.Listener{
 		Name: p.listenerName(role), StatPrefix: role,
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
+		SocketOptions:                 []*corev3.SocketOption{limitUnsent()}, // accepted sockets inherit it
 		// With SO_REUSEPORT, the application could bind the port and take part of the traffic.
 		EnableReusePort: wrapperspb.Bool(false),
 		// Without SO_REUSEPORT, the worker that wakes first would accept most connections.

@@ -18,12 +18,14 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"aether.io/aether/internal/mesh/agent/budget"
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/handover"
 	"aether.io/aether/internal/mesh/agent/meshfile"
 	"aether.io/aether/internal/mesh/agent/reconcile"
 	"aether.io/aether/internal/mesh/agent/rpc"
 	"aether.io/aether/internal/mesh/agent/svidstore"
+	"aether.io/aether/internal/mesh/agent/warning"
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/mesh/install"
 	"aether.io/aether/internal/mesh/netns"
@@ -58,6 +60,8 @@ type agent struct {
 	svidParts            []run.Part       // the long-running components of svids
 	spire                *svidstore.SPIRE // nil with the built-in CA
 	conditions           *condition.Writer
+	warnings             *warning.Sender
+	budget               *budget.Enforcer
 	meshFile             *meshfile.Source
 	reconciler           *reconcile.Reconciler
 	plugin               *cni.Server
@@ -84,7 +88,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err := a.setupHandover(ctx); err != nil {
 		return err
 	}
-	for _, setup := range []func() error{a.WriteBootstrap, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupPlugin} {
+	for _, setup := range []func() error{a.WriteBootstrap, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupBudget, a.setupPlugin} {
 		if err := setup(); err != nil {
 			return err
 		}
@@ -99,6 +103,8 @@ func Run(ctx context.Context, c Config) (err error) {
 		{Name: "Node stream", Run: a.afterRestore(a.node.client.Run)},
 		{Name: "Registry stream", Run: a.afterRestore(a.registry.client.Run)},
 		{Name: "pod conditions", Run: a.conditions.Run},
+		{Name: "pod warnings", Run: a.warnings.Run},
+		{Name: "pod budgets", Run: a.budget.Run},
 		{Name: "MeshConfig files", Run: a.meshFile.Run},
 		{Name: "reconciler", Run: a.reconciler.Run},
 		{Name: "health", Run: a.monitor.Run},
@@ -133,6 +139,7 @@ func (a *agent) setupController() (err error) {
 		return err
 	}
 	a.conditions = condition.New(condition.Config{Reporter: a.controller, Wake: a.wake.Send, Log: c.Log})
+	a.warnings = warning.New(a.controller, c.Log)
 	return nil
 }
 
@@ -143,7 +150,7 @@ func (a *agent) setupReconciler() (err error) {
 	}})
 	a.reconciler, err = reconcile.New(reconcile.Config{
 		Wake: a.wake, RegistryWake: a.registryWake, Mesh: a.mesh.feed, Node: a.node.feed, Registry: a.registry.feed,
-		SVIDs: a.svids, Conditions: a.conditions, MeshFile: a.meshFile, Envoy: a.XDS,
+		SVIDs: a.svids, Conditions: a.conditions, Warn: a.warnings.Warn, MeshFile: a.meshFile, Envoy: a.XDS, MaxGrants: a.maxGrants(),
 		Plan:      plan.Config{Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != ""},
 		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
 		NodeIPs: c.NodeIPs, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,

@@ -45,6 +45,19 @@ const (
 	ReasonSPIREUnavailable    = "SPIREUnavailable"
 )
 
+// Reasons of the Warning Events that an agent requests for a pod.
+const (
+	ReasonMemoryExceeded      = "MeshMemoryExceeded"
+	ReasonConnectionsExceeded = "MeshConnectionsExceeded"
+	ReasonGrantsExceeded      = "MeshGrantsExceeded"
+	ReasonPortInUse           = "MeshPortInUse"
+)
+
+// WarningReasons lists those reasons.
+func WarningReasons() []string {
+	return []string{ReasonMemoryExceeded, ReasonConnectionsExceeded, ReasonGrantsExceeded, ReasonPortInUse}
+}
+
 // Ports on which the node's Envoy listens inside the network namespace of each enrolled pod, in Slot 0.
 const (
 	HTTPPort    = 18001 // loopback; receives connections to HTTP Service ports

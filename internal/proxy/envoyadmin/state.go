@@ -91,3 +91,12 @@ func warmingListeners(entry json.RawMessage) string {
 	}
 	return l.Name
 }
+
+// Heap returns the bytes that Envoy has allocated, which its overload manager compares with its limit.
+func (c *Client) Heap(ctx context.Context) (int64, error) {
+	var memory struct {
+		Allocated int64 `json:"allocated,string"`
+	}
+	err := c.GetJSON(ctx, "/memory", &memory)
+	return memory.Allocated, err
+}

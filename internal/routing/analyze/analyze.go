@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/foreign"
+	"aether.io/aether/internal/routing/meshquota"
 )
 
 // Config describes the installation and the completeness of the input.
@@ -49,7 +50,7 @@ type Config struct {
 // Limits holds the settings of an installation that reject valid objects. See [routing.Config].
 type Limits struct {
 	SharedOnly                          bool
-	SharedMemory                        int64
+	SharedMemory, MeshMemory            int64
 	SharedListeners, SharedCertificates int
 }
 
@@ -57,6 +58,7 @@ type Limits struct {
 func DefaultLimits() Limits {
 	return Limits{
 		SharedMemory: routing.DefaultSharedMemory, SharedListeners: routing.DefaultSharedListeners, SharedCertificates: routing.DefaultSharedCertificates,
+		MeshMemory: meshquota.Default,
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/meshquota"
 	"aether.io/aether/internal/routing/store"
 )
 
@@ -27,6 +28,8 @@ import (
 type Services struct {
 	entries *store.Entries
 	managed func(c *incremental.Node, namespace string) bool
+	quota   *meshquota.Quota
+	memory  int64
 
 	slices      incremental.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
 	service     *incremental.Collection[key.Name, service]
@@ -49,9 +52,9 @@ type port struct {
 }
 
 // NewServices adds the Service collections to a graph. managed reports whether the pods of a namespace
-// belong in the mesh.
-func NewServices(s *incremental.Graph, entries *store.Entries, managed func(c *incremental.Node, namespace string) bool) *Services {
-	x := &Services{entries: entries, managed: managed}
+// belong in the mesh. memory is the limit of [meshquota.New].
+func NewServices(s *incremental.Graph, entries *store.Entries, managed func(c *incremental.Node, namespace string) bool, memory int64) *Services {
+	x := &Services{entries: entries, managed: managed, quota: meshquota.New(s, entries, memory), memory: memory}
 	entries.Root(object.EndpointSlice, incremental.NewCollection(s, x.indexSlice))
 	x.service = incremental.NewCollection(s, x.computeService)
 	x.emptyReason = incremental.NewCollection(s, x.computeEmptyReason)
@@ -96,6 +99,8 @@ func (x *Services) CheckBackend(c *incremental.Node, k key.Service) condition.Pr
 		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which the mesh does not support", k.Service)
 	case !found:
 		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port %d", k.Service, k.Port)
+	case x.quota.Exceeded(c, k.Service):
+		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "%s", x.OverQuota(c, k.Service))
 	}
 	return condition.Problem{}
 }

@@ -54,6 +54,8 @@ type Config struct {
 // Mesh connects routes to Service parents.
 type Mesh struct {
 	Services *meshroute.Services
+	// Memory is the quota that the routes of a namespace share with its Services, in bytes. Zero means no quota.
+	Memory int64
 	// Serve adds a route to a Service port.
 	Serve func(*incremental.Node, key.Service, object.Key, meshroute.Contribution)
 	// Resources returns the names of the resources that hold the routes of a Service port, for status.

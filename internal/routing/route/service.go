@@ -2,6 +2,7 @@ package route
 
 import (
 	"cmp"
+	"math"
 	"unique"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -29,6 +30,7 @@ type serviceParents struct {
 	*Routes
 	mesh  *Mesh
 	quota namespaceQuota // separate from that of Gateways, because other proxies hold the routes
+	joint namespaceQuota // also counts the namespace's Services, which come first
 	// claims holds the routes of each port and group of callers. Only one kind can serve them.
 	claims incremental.Group[callerPort, object.Key, none]
 	// winner shields the routes of a port from changes to the others, until the winning kind changes.
@@ -42,10 +44,23 @@ type callerPort struct {
 }
 
 func newServiceParents(s *incremental.Graph, r *Routes) *serviceParents {
-	p := &serviceParents{Routes: r, mesh: r.config.Mesh, quota: newQuota(r.config.SharedMemory, "node's mesh proxy",
-		"use fewer matches, regular expressions, backends or Service ports, or delete unused routes in the namespace")}
+	const proxy, fix = "node's mesh proxy", "use fewer matches, regular expressions, backends or Service ports, or delete unused routes in the namespace"
+	p := &serviceParents{
+		Routes: r, mesh: r.config.Mesh, quota: newQuota(r.config.SharedMemory, proxy, fix),
+		joint: newQuota(r.config.Mesh.Memory, proxy, "the namespace's Services also count; "+fix+", or raise the Helm value mesh.memoryPerNamespace"),
+	}
+	if p.joint.enabled() {
+		r.config.Entries.Root(object.Service, incremental.NewCollection(s, p.chargeService))
+	}
 	p.winner = incremental.NewCollection(s, p.computeWinner)
 	return p
+}
+
+func (p *serviceParents) chargeService(c *incremental.Node, n key.Name) none {
+	if size := p.mesh.Services.Used(c, n); size > 0 {
+		p.joint.tracker.Put(c, n.Namespace, n.Object(object.Service), quota.Request[quotaItem]{Age: math.MinInt64, Own: size})
+	}
+	return none{}
 }
 
 func (p *serviceParents) bind(c *incremental.Node, from *source, b *binding) bool {
@@ -88,13 +103,22 @@ func (p *serviceParents) claim(c *incremental.Node, from *source, compiled route
 			clusters[service] = none{}
 		}
 	}
-	if len(ports) == 0 || !p.quota.enabled() {
+	if len(ports) == 0 {
 		return
 	}
+	joint := request
 	for _, s := range key.Sorted(clusters, key.Service.Compare) {
-		request.Items = append(request.Items, unique.Make(sharedCluster{service: s, size: meshClusterSize}))
+		item := unique.Make(sharedCluster{service: s, size: meshClusterSize})
+		if request.Items = append(request.Items, item); !p.mesh.Services.HasHTTPCluster(c, s) {
+			joint.Items = append(joint.Items, item)
+		}
 	}
-	p.quota.tracker.Put(c, from.key.Namespace, from.key, request)
+	if p.quota.enabled() {
+		p.quota.tracker.Put(c, from.key.Namespace, from.key, request)
+	}
+	if p.joint.enabled() {
+		p.joint.tracker.Put(c, from.key.Namespace, from.key, joint)
+	}
 }
 
 // computeWinner returns the kind with the highest precedence among the routes of a port (GEP-1294).
@@ -116,6 +140,9 @@ func (p *serviceParents) displaced(c *incremental.Node, k object.Key, _ int, b *
 	if len(b.Ports) == 0 {
 		return condition.Problem{}
 	}
+	if why := p.mesh.Services.OverQuota(c, b.Parent.Name); why != "" {
+		return condition.Problemf(ReasonQuotaExceeded, "%s", why)
+	}
 	var conflict condition.Problem
 	for _, port := range b.Ports {
 		if winner := p.winner.Get(c, callerPort{port, meshroute.Callers(k, port.Service)}); winner != k.Kind {
@@ -125,7 +152,7 @@ func (p *serviceParents) displaced(c *incremental.Node, k object.Key, _ int, b *
 			break
 		}
 	}
-	return cmp.Or(conflict, p.quota.check(c, k))
+	return cmp.Or(conflict, p.quota.check(c, k), p.joint.check(c, k))
 }
 
 func (p *serviceParents) publish(c *incremental.Node, k object.Key, b *binding) {

@@ -19,7 +19,8 @@ func (tr *translator) addRoutes(c route.Config) {
 	}
 	var tables *meshroute.Tables
 	c.Mesh = &route.Mesh{
-		Services: meshroute.NewServices(s, tr.entries, tr.namespaces.Managed),
+		Services: meshroute.NewServices(s, tr.entries, tr.namespaces.Managed, tr.config.MeshMemory),
+		Memory:   tr.config.MeshMemory,
 		Serve: func(c *incremental.Node, port key.Service, k object.Key, rules meshroute.Contribution) {
 			tables.Routes.Put(c, port, k, rules)
 		},
@@ -27,4 +28,13 @@ func (tr *translator) addRoutes(c route.Config) {
 	}
 	tr.routes = route.New(s, c)
 	tables = meshroute.NewTables(s, c.Mesh.Services, tr.putOne)
+	tr.entries.Root(object.Service, incremental.NewCollection(s, func(node *incremental.Node, n key.Name) none {
+		// Elsewhere the mesh needs a Service only for routes, whose status has the message.
+		if tr.namespaces.Managed(node, n.Namespace) {
+			if why := c.Mesh.Services.OverQuota(node, n); why != "" {
+				tr.overQuota.Put(node, n.Object(object.Service), why)
+			}
+		}
+		return none{}
+	}))
 }

@@ -68,6 +68,7 @@ type Config struct {
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
 	Mesh          bool     // the service mesh is enabled, and the store holds Pods
+	MeshMemory    int64    // the quota of each namespace on each node, in bytes; 0 means none
 	TrustDomain   string   // the trust domain in the SPIFFE IDs of pods
 	Namespaces    []string // the watched namespaces; nil means all
 }
@@ -142,6 +143,7 @@ type translator struct {
 	resources      incremental.Output[Resource, *resource.Resource]
 	statuses       incremental.Output[object.Key, report.Status]
 	infrastructure incremental.Output[key.Name, infra.Spec]
+	overQuota      incremental.Output[object.Key, string]
 }
 
 type none = struct{}
@@ -234,8 +236,9 @@ type Changes struct {
 	Resources      []incremental.Change[Resource, *resource.Resource]
 	Statuses       []incremental.Change[object.Key, report.Status]
 	Infrastructure []incremental.Change[key.Name, infra.Spec]
+	OverQuota      []incremental.Change[object.Key, string]
 }
 
 func (tr *translator) Drain() Changes {
-	return Changes{Resources: tr.resources.Drain(), Statuses: tr.statuses.Drain(), Infrastructure: tr.infrastructure.Drain()}
+	return Changes{Resources: tr.resources.Drain(), Statuses: tr.statuses.Drain(), Infrastructure: tr.infrastructure.Drain(), OverQuota: tr.overQuota.Drain()}
 }

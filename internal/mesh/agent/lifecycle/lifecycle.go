@@ -51,7 +51,12 @@ type Timing struct {
 	// that has just stopped looks the same until the kubelet updates its status. It is also how long
 	// a Pending pod may lack an SVID from SPIRE, because a new entry takes seconds to arrive. Default 10s.
 	Missing time.Duration
+	// Port is how long a pod that listens on one of Envoy's ports can delay a handover. Default 1m.
+	Port time.Duration
 }
+
+// PortWait returns Port or its default.
+func (t Timing) PortWait() time.Duration { return cmp.Or(t.Port, time.Minute) }
 
 func (t Timing) settle() time.Duration  { return cmp.Or(t.Settle, 5*time.Second) }
 func (t Timing) missing() time.Duration { return cmp.Or(t.Missing, 10*time.Second) }

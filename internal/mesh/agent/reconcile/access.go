@@ -58,13 +58,13 @@ func (r *Reconciler) setAccess(p *pod, w *meshv1.Workload) {
 // markAccessSent records that the update with a serial includes the current access of all pods.
 func (r *Reconciler) markAccessSent(serial uint64) {
 	for _, p := range r.pods {
-		if p.sent.access != p.Access {
-			p.sent = sentAccess{p.Access, serial}
+		if p.sent.access != p.admitted {
+			p.sent = sentAccess{p.admitted, serial}
 		}
 	}
 }
 
-// unenforced returns the records of the restricted pods that still accept calls which their policies deny.
+// unenforced returns the records of the restricted pods that do not yet enforce exactly their policies.
 // The agent reports them as pending, which delays the Applied condition of those policies.
 func (r *Reconciler) unenforced() []resource.Name {
 	var names []resource.Name
@@ -82,5 +82,6 @@ func (r *Reconciler) enforces(p *pod) bool {
 	}
 	needs := append(slices.Clip(r.planner.PodNeeds(p.SandboxID)), resource.Name{TypeURL: envoy.RuntimeType, Name: envoy.RuntimeName})
 	refusesPlaintext := p.facts.Rules != nil && p.facts.Rules.Strict
-	return refusesPlaintext && p.planError == "" && p.sent.access == p.Access && p.sent.serial <= r.sender.Answered() && r.sender.Accepted(needs)
+	complete := p.sent.access == p.admitted && len(p.admitted.Grants) == len(p.Access.Grants)
+	return refusesPlaintext && p.planError == "" && complete && p.sent.serial <= r.sender.Answered() && r.sender.Accepted(needs)
 }

@@ -55,7 +55,7 @@ func (r *Reconciler) planPods() {
 		p.planError = ""
 		if err := r.planner.SetPod(plan.Pod{
 			Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, Namespace: p.Namespace, Name: p.Name,
-			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP, Access: p.Access,
+			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP, Access: p.admitted,
 		}); err != nil {
 			p.planError = err.Error()
 		}

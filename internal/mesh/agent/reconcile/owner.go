@@ -1,9 +1,11 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"aether.io/aether/internal/mesh/agent/handover"
@@ -11,6 +13,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/podnet"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 )
@@ -175,8 +178,23 @@ func (r *Reconciler) serves(p *pod, now time.Time) bool {
 		return true
 	case p.worker == nil:
 		return !p.facts.Running
+	case !p.portInUse.IsZero(): // one pod must not stop the upgrade of all nodes
+		return now.Sub(p.portInUse) >= r.c.Timing.PortWait()
 	}
 	return p.State.Phase == lifecycle.Enrolled && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)) && r.rulesOf(p.worker.Status()) != nil
+}
+
+// checkPorts notices an enrolled pod whose application has taken a port of this agent's Envoy. Any other
+// rejection may be a fault of this agent's version, and keeps the node with the previous agent.
+func (r *Reconciler) checkPorts(p *pod, now time.Time) {
+	switch {
+	case p.State.Phase != lifecycle.Starting || !p.facts.Condition.Meshed:
+		p.portInUse = time.Time{}
+	case strings.Contains(p.facts.ListenerError, "Address already in use"):
+		p.portInUse = cmp.Or(p.portInUse, now)
+		r.c.Warn(p.ref(), mesh.ReasonPortInUse, fmt.Sprintf("the pod listens on one of the ports %v, which the node's new Envoy needs; "+
+			"its mesh connections fail once the previous Envoy has stopped; move the application to another port", r.c.Plan.Slot.Ports()))
+	}
 }
 
 // rulesOf returns the rules that a worker reports, unless the owner has yet to write them in this term.

@@ -22,6 +22,7 @@ import (
 type pod struct {
 	progress
 	uid     string
+	known   time.Time       // when this process learned of the pod
 	ips     []netip.Addr    // from the Workload record
 	started int64           // from the Workload record
 	sandbox sandbox.Sandbox // valid if worker is not nil
@@ -31,8 +32,10 @@ type pod struct {
 	searchAt    time.Time // when to look for the sandbox next
 	searches    backoff.Backoff
 	searchError string
-	planError   string // why the listeners cannot be planned
+	planError   string       // why the listeners cannot be planned
+	admitted    *mesh.Access // the part of Access that fits the namespace's quota
 	sent        sentAccess
+	portInUse   time.Time // since when the application keeps Envoy from listening; zero if it does not
 
 	// The results of the last step.
 	facts   lifecycle.Facts
@@ -61,7 +64,7 @@ type progress struct {
 // pod returns the pod with a UID, and creates it if necessary.
 func (r *Reconciler) pod(uid string, now time.Time) *pod {
 	if r.pods[uid] == nil {
-		r.pods[uid] = &pod{uid: uid, progress: progress{State: lifecycle.Deleted(now)}, searches: backoff.Exact(minSearchDelay, maxSearchDelay)}
+		r.pods[uid] = &pod{uid: uid, known: now, progress: progress{State: lifecycle.Deleted(now)}, searches: backoff.Exact(minSearchDelay, maxSearchDelay)}
 	}
 	return r.pods[uid]
 }
@@ -197,6 +200,7 @@ func (r *Reconciler) advancePods(now time.Time) time.Time {
 			r.c.Wake.Send() // the next phase may be complete already
 		}
 		p.State, p.facts, p.want = state, facts, state.Want(facts, r.c.Timing, now)
+		r.checkPorts(p, now)
 		if p.waiting = state.Waiting(facts, r.c.Timing, now); p.waiting == "" {
 			p.finish(nil)
 		} else if cause != "" {

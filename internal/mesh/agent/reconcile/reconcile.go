@@ -10,10 +10,12 @@ import (
 	"log/slog"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"aether.io/aether/internal/mesh/agent/budget"
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/delivery"
 	"aether.io/aether/internal/mesh/agent/feed"
@@ -21,6 +23,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/meshfile"
 	"aether.io/aether/internal/mesh/agent/sets"
 	"aether.io/aether/internal/mesh/agent/svidstore"
+	"aether.io/aether/internal/mesh/agent/warning"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/mesh/sandbox"
@@ -35,7 +38,7 @@ type Envoy interface {
 	Observe() <-chan struct{}
 }
 
-// Config configures a Reconciler. All fields but NodeIPs, Timing and ExternalCA are required.
+// Config configures a Reconciler. All fields but NodeIPs, Timing, MaxGrants and ExternalCA are required.
 type Config struct {
 	// Wake starts a step that visits all pods. Mesh, Node, SVIDs, Conditions and MeshFile must send it.
 	Wake run.Signal
@@ -45,6 +48,7 @@ type Config struct {
 	Mesh, Node, Registry *feed.Feed
 	SVIDs                svidstore.Source
 	Conditions           *condition.Writer
+	Warn                 func(pod warning.Pod, reason, message string) // must not block
 	MeshFile             *meshfile.Source
 	Envoy                Envoy
 
@@ -54,6 +58,7 @@ type Config struct {
 	StateFile string // holds the progress of pods across restarts of the process
 	NodeIPs   []netip.Addr
 	Timing    lifecycle.Timing
+	MaxGrants int // for the pods of one namespace together; 0 means no limit
 	// ExternalCA means that the SVIDs are not from the built-in CA, whose rotation must not wait for them.
 	ExternalCA bool
 
@@ -69,6 +74,7 @@ type Reconciler struct {
 	restored chan struct{}
 	steps    run.Signal
 	schedule podSchedule
+	served   atomic.Pointer[[]budget.Pod]
 
 	mu sync.Mutex // guards the fields below; held throughout a step
 	records
@@ -159,7 +165,9 @@ func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now
 	r.takeAdditions(ctx, now)
 	next.add(r.findSandboxes(ctx, now))
 	next.add(r.advancePods(now))
+	r.admitGrants()
 	r.planPods()
+	r.publishServed()
 	next.add(r.configureEnvoy(ctx, now))
 	r.configurePods()
 	r.answerFeeds(envoy)

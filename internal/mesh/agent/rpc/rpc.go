@@ -76,6 +76,14 @@ func (c *Client) ReportWorkload(ctx context.Context, req *discoveryv1.ReportWork
 	})
 }
 
+// WarnWorkload records a Warning Event about a pod.
+func (c *Client) WarnWorkload(ctx context.Context, req *discoveryv1.WarnWorkloadRequest) error {
+	return c.call(ctx, func(ctx context.Context, server discoveryv1.DiscoveryClient) error {
+		_, err := server.WarnWorkload(ctx, req)
+		return err
+	})
+}
+
 func (c *Client) call(ctx context.Context, do func(context.Context, discoveryv1.DiscoveryClient) error) error {
 	select {
 	case c.slots <- struct{}{}:

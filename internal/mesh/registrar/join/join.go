@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/routing/backend/podindex"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/meshquota"
 	"aether.io/aether/internal/routing/store"
 )
 
@@ -24,6 +25,7 @@ type Config struct {
 	TrustDomain string // the trust domain in the SPIFFE IDs of pods
 	ClusterName string
 	MeshDomain  string // suffix of Service hostnames
+	Quota       int64  // bytes that the Services of one namespace may use on each node; 0 means no limit
 }
 
 // Join holds the objects and their records. It is not safe for concurrent use.
@@ -32,6 +34,7 @@ type Join struct {
 	graph   incremental.Graph
 	entries *store.Entries
 	pods    *podindex.Index
+	quota   *meshquota.Quota
 
 	remote  incremental.Input[string, []Export]        // by namespace/name
 	slices  incremental.Group[key.Name, string, slice] // by Service
@@ -47,6 +50,7 @@ func New(c Config) *Join {
 	j.pods = podindex.New(&j.graph, j.entries, c.TrustDomain)
 	j.pods.RootAddresses(incremental.NewCollection(&j.graph, j.publishPeer))
 	j.entries.Root(object.EndpointSlice, incremental.NewCollection(&j.graph, j.indexSlice))
+	j.quota = meshquota.New(&j.graph, j.entries, c.Quota)
 	j.entries.Root(object.Service, incremental.NewCollection(&j.graph, j.publishService))
 	j.entries.Root(object.Node, incremental.NewCollection(&j.graph, j.publishTopology))
 	return j

@@ -15,10 +15,10 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// publishService publishes the record of a Service that has a cluster IP or endpoints.
+// publishService publishes the record of a Service that has a cluster IP or endpoints, and fits the quota.
 func (j *Join) publishService(c *incremental.Node, n key.Name) none {
 	o, exists := store.Get[*corev1.Service](j.entries, c, n.Object(object.Service))
-	if !exists || o.Spec.Type == corev1.ServiceTypeExternalName {
+	if !exists || o.Spec.Type == corev1.ServiceTypeExternalName || j.quota.Exceeded(c, n) {
 		return none{}
 	}
 	record := &meshv1.Service{
@@ -83,8 +83,8 @@ func (j *Join) endpoints(service *corev1.Service, from []slice, portName string)
 	var targets []target
 	for _, s := range from {
 		port, has := s.Ports[portName]
-		for i := range s.Endpoints {
-			if e := &s.Endpoints[i]; has && (e.IP.Is6() == ipv6 || len(service.Spec.ClusterIPs) > 1) {
+		for i := 0; has && i < len(s.Endpoints); i++ {
+			if e := &s.Endpoints[i]; e.IP.Is6() == ipv6 || len(service.Spec.ClusterIPs) > 1 {
 				targets = append(targets, target{e, port})
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
 	"aether.io/aether/internal/model/object"
@@ -65,7 +66,7 @@ func (j *Join) readEndpoint(c *incremental.Node, namespace string, o *discoveryv
 	e := endpoint{
 		IP: ip, Pod: pod,
 		Ready: ptr.Deref(o.Conditions.Ready, true), Serving: ptr.Deref(o.Conditions.Serving, true), Terminating: ptr.Deref(o.Conditions.Terminating, false),
-		Node: ptr.Deref(o.NodeName, pod.Node), Zone: strings.ToValidUTF8(ptr.Deref(o.Zone, ""), ""), // the API does not validate the zone
+		Node: ptr.Deref(o.NodeName, pod.Node), Zone: zoneOf(o),
 	}
 	if o.Hints != nil {
 		for _, zone := range o.Hints.ForZones {
@@ -76,4 +77,12 @@ func (j *Join) readEndpoint(c *incremental.Node, namespace string, o *discoveryv
 		}
 	}
 	return e, ok
+}
+
+// zoneOf returns "" for a zone that no node can have. The API does not validate it, and records repeat it for each port.
+func zoneOf(o *discoveryv1.Endpoint) string {
+	if zone := ptr.Deref(o.Zone, ""); len(zone) <= validation.LabelValueMaxLength {
+		return strings.ToValidUTF8(zone, "")
+	}
+	return ""
 }

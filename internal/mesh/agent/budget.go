@@ -1,0 +1,37 @@
+package agent
+
+import (
+	"aether.io/aether/internal/envoy/bootstrap"
+	envoymesh "aether.io/aether/internal/envoy/mesh"
+	"aether.io/aether/internal/mesh/agent/budget"
+)
+
+const (
+	// socketPercent is the part of Envoy's file descriptors that the pods may use. The rest absorbs the growth
+	// between two checks, because Envoy crashes if it cannot open a socket.
+	socketPercent = 85
+	// grantDivisor gives the part of Envoy's heap that the grants of one namespace may use.
+	grantDivisor = 4
+)
+
+func (a *agent) envoyLimits() bootstrap.Limits {
+	return bootstrap.Config{MemoryLimit: a.c.MemoryLimit, MaxConnections: a.c.MaxConnections}.Limits()
+}
+
+// maxGrants returns how many grants the pods of one namespace may have on the node, or 0 for any number.
+func (a *agent) maxGrants() int {
+	return int(a.envoyLimits().Heap / grantDivisor / envoymesh.GrantSize)
+}
+
+func (a *agent) setupBudget() error {
+	files, err := budget.OpenFiles()
+	if err != nil {
+		return err
+	}
+	l := a.envoyLimits()
+	a.budget, err = budget.New(budget.Config{
+		Limits: budget.Limits{Memory: l.Memory, Heap: l.Heap, Connections: l.Connections, Sockets: files * socketPercent / 100},
+		Pods:   a.reconciler.Served, Heap: a.Admin.Heap, Warn: a.warnings.Warn, Log: a.c.Log, Registerer: a.c.Metrics,
+	})
+	return err
+}

@@ -1,0 +1,190 @@
+package budget
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"net/netip"
+	"slices"
+	"time"
+
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/mesh/sockdiag"
+	"aether.io/aether/internal/model/mesh"
+)
+
+// Estimated memory in Envoy, in bytes.
+const (
+	socketSize     = 4 << 10   // the kernel's structures for any socket
+	connectionSize = 40 << 10  // an accepted connection and its upstream connection, without data
+	stalledSize    = 380 << 10 // the buffers of a connection whose receiver does not read
+)
+
+const (
+	// shareFactor is how many times the free memory a namespace may hold. A namespace alone thus gets four
+	// fifths, and the last fifth absorbs the growth between two checks.
+	shareFactor = 4
+	// minShareDivisor gives the part of the memory limit that a namespace may hold under any pressure.
+	minShareDivisor = 16
+	// marginDivisor gives the part of a limit that is freed beyond the excess, so that checks can pause.
+	marginDivisor = 16
+
+	// The assumed highest rates of growth, per second.
+	byteRate   = 2 << 30
+	socketRate = 20_000
+)
+
+// Limits holds the limits of the node's Envoy. Zero means none.
+type Limits struct {
+	Memory      int64 // bytes of heap and kernel buffers together
+	Heap        int64 // bytes of heap at which Envoy refuses the connections of all pods
+	Connections int64 // accepted connections
+	Sockets     int64 // accepted and opened ones, which need a file descriptor each
+}
+
+// usage is a measurement of the node's Envoy, or an upper bound.
+type usage struct {
+	heap, kernel         int64 // bytes
+	heaviest             int64 // bytes of both kinds in the heaviest namespace
+	connections, sockets int64
+}
+
+// share returns the bytes that one namespace may hold.
+func (l Limits) share(u usage) int64 {
+	free := min(l.Heap-u.heap, l.Memory-u.heap-u.kernel)
+	return max(shareFactor*free, l.Memory/minShareDivisor)
+}
+
+// safeFor returns the shortest time in which a limit could be exceeded. It is negative if one is.
+func (l Limits) safeFor(u usage) time.Duration {
+	seconds := math.MaxInt32 * 1.0
+	if l.Memory > 0 { // each further byte also lowers the share
+		seconds = float64(l.share(u)-u.heaviest) / (1 + shareFactor) / byteRate
+	}
+	if l.Connections > 0 {
+		seconds = min(seconds, float64(l.Connections-u.connections)/socketRate)
+	}
+	if l.Sockets > 0 {
+		seconds = min(seconds, float64(l.Sockets-u.sockets)/socketRate)
+	}
+	return time.Duration(math.Floor(seconds * float64(time.Second)))
+}
+
+// socket is a socket of Envoy in a pod.
+type socket struct {
+	sockdiag.Socket
+	pod *Pod
+}
+
+// weight is the amount of a resource that a socket holds.
+type weight func(*socket) int64
+
+func bytesOf(s *socket) int64 {
+	size := socketSize + s.Memory
+	if s.Listener != 0 {
+		size += connectionSize
+	}
+	switch {
+	case s.Unsent && s.Listener == s.pod.Slot.Port(mesh.HTTPPort):
+		size += hcm.MeshRetryBuffer
+	case s.Unsent:
+		size += stalledSize
+	}
+	return size
+}
+
+func connectionsOf(s *socket) int64 { return int64(min(s.Listener, 1)) }
+
+// socketsOf counts both sockets of a connection for the accepted one, because closing it frees both.
+func socketsOf(s *socket) int64 { return 2 * connectionsOf(s) }
+
+// heaviest returns the namespace that holds the most of a resource, and the amount.
+func heaviest(sockets []socket, of weight) (namespace string, amount int64) {
+	sums := map[string]int64{}
+	for i := range sockets {
+		sums[sockets[i].pod.Namespace] += of(&sockets[i])
+	}
+	for _, name := range slices.Sorted(maps.Keys(sums)) {
+		if sums[name] > amount {
+			namespace, amount = name, sums[name]
+		}
+	}
+	return namespace, amount
+}
+
+func measure(heap int64, sockets []socket) usage {
+	u := usage{heap: heap, sockets: int64(len(sockets))}
+	for i := range sockets {
+		u.kernel += socketSize + sockets[i].Memory
+		u.connections += connectionsOf(&sockets[i])
+	}
+	_, u.heaviest = heaviest(sockets, bytesOf)
+	return u
+}
+
+// resource names an exceeded limit.
+type resource uint8
+
+const (
+	memory resource = iota
+	connections
+	descriptors
+)
+
+// decide returns the sockets to close for the first limit that is exceeded.
+func (l Limits) decide(u usage, sockets []socket) (resource, []socket) {
+	switch share := l.share(u); {
+	case l.Memory > 0 && u.heaviest > share: // each byte that is freed also raises the share
+		return memory, choose(sockets, bytesOf, (u.heaviest-share)/(1+shareFactor)+share/marginDivisor)
+	case l.Connections > 0 && u.connections > l.Connections:
+		return connections, choose(sockets, connectionsOf, u.connections-l.Connections+l.Connections/marginDivisor)
+	case l.Sockets > 0 && u.sockets > l.Sockets:
+		return descriptors, choose(sockets, socketsOf, u.sockets-l.Sockets+l.Sockets/marginDivisor)
+	}
+	return memory, nil
+}
+
+// source is the cause of a group of connections: a pod itself, or one of its callers.
+type source struct {
+	pod    *Pod
+	caller netip.Addr // invalid for the pod itself
+}
+
+func (s *socket) source() source {
+	if s.Listener == s.pod.Slot.Port(mesh.InboundPort) {
+		return source{s.pod, s.Peer}
+	}
+	return source{pod: s.pod}
+}
+
+// choose returns sockets of the heaviest namespace that together hold an amount. They belong to the heaviest
+// source first, so that a pod that is flooded by one caller keeps its other callers. Stalled connections
+// precede the others, and new ones precede old ones.
+//
+// It returns only accepted sockets and those with unsent data. Envoy does not notice that the other socket of a
+// stalled connection was closed, because it has stopped reading there.
+func choose(sockets []socket, of weight, amount int64) []socket {
+	namespace, _ := heaviest(sockets, of)
+	var candidates []socket
+	sums := map[source]int64{}
+	for i := range sockets {
+		if s := &sockets[i]; s.pod.Namespace == namespace && (s.Listener != 0 || s.Unsent) && of(s) > 0 {
+			candidates = append(candidates, *s)
+			sums[s.source()] += of(s)
+		}
+	}
+	stalled := func(s socket) int {
+		if s.Unsent {
+			return 1
+		}
+		return 0
+	}
+	slices.SortFunc(candidates, func(a, b socket) int {
+		return cmp.Or(cmp.Compare(sums[b.source()], sums[a.source()]), stalled(b)-stalled(a), cmp.Compare(b.Inode, a.Inode))
+	})
+	n := 0
+	for ; n < len(candidates) && amount > 0; n++ {
+		amount -= of(&candidates[n])
+	}
+	return candidates[:n]
+}

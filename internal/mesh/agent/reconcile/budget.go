@@ -1,0 +1,64 @@
+package reconcile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"aether.io/aether/internal/mesh/agent/budget"
+	"aether.io/aether/internal/mesh/agent/lifecycle"
+	"aether.io/aether/internal/mesh/agent/warning"
+	"aether.io/aether/internal/model/mesh"
+)
+
+func (p *pod) ref() warning.Pod { return warning.Pod{Namespace: p.Namespace, Name: p.Name, UID: p.uid} }
+
+// Served returns the pods in which Envoy can have connections.
+func (r *Reconciler) Served() []budget.Pod { return *cmp.Or(r.served.Load(), new([]budget.Pod)) }
+
+// publishServed spares the callers of Served the wait for a step.
+func (r *Reconciler) publishServed() {
+	var served []budget.Pod
+	for _, p := range r.pods {
+		if p.worker != nil {
+			served = append(served, budget.Pod{Pod: p.ref(), Netns: p.sandbox.NetNS, IPs: p.sandbox.IPs, Slot: r.c.Plan.Slot})
+		}
+	}
+	r.served.Store(&served)
+}
+
+// admitGrants limits the grants that the pods of each namespace have on the node, because each is a filter
+// chain in Envoy. Older pods come first, and current grants before former ones. An omitted grant is denied.
+func (r *Reconciler) admitGrants() {
+	pods := slices.SortedFunc(maps.Values(r.pods), func(a, b *pod) int { return cmp.Or(a.known.Compare(b.known), cmp.Compare(a.uid, b.uid)) })
+	pods = slices.DeleteFunc(pods, func(p *pod) bool {
+		free := r.c.MaxGrants == 0 || p.Access == nil || p.want.Listeners == lifecycle.NoListeners
+		if free {
+			p.admitted = p.Access
+		}
+		return free
+	})
+	used := map[string]int{}
+	take := func(p *pod, grants []mesh.Grant) int {
+		n := min(len(grants), r.c.MaxGrants-used[p.Namespace])
+		used[p.Namespace] += n
+		return n
+	}
+	admitted := make([]mesh.Access, len(pods))
+	for i, p := range pods {
+		admitted[i] = mesh.Access{Restricted: p.Access.Restricted, Grants: p.Access.Grants[:take(p, p.Access.Grants)]}
+	}
+	for i, p := range pods {
+		a := admitted[i]
+		a.Former = p.Access.Former[len(p.Access.Former)-take(p, p.Access.Former):]
+		if !reflect.DeepEqual(&a, p.admitted) { // the planner compares pointers
+			p.admitted = &a
+		}
+		if len(a.Grants) < len(p.Access.Grants) {
+			r.c.Warn(p.ref(), mesh.ReasonGrantsExceeded, fmt.Sprintf("the pod denies callers that its AccessPolicies allow, because the pods of namespace %s on this node have more than "+
+				"%d pairs of caller and port together; allow whole namespaces, omit ports, or raise the Helm value mesh.agent.envoy.resources.limits.memory", p.Namespace, r.c.MaxGrants))
+		}
+	}
+}
