@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/meshquota"
 )
 
 // replica reconstructs the output of a graph from its deltas.
@@ -41,6 +42,7 @@ func testConfig() Config {
 		TrustFile:          "/trust.pem",
 		System:             meshconfig.System{OTelEnabled: true, TraceSampleRate: 0.1},
 		SharedMemory:       DefaultSharedMemory,
+		MeshMemory:         meshquota.Default,
 		SharedListeners:    DefaultSharedListeners,
 		SharedCertificates: DefaultSharedCertificates,
 	}

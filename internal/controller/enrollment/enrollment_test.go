@@ -283,3 +283,17 @@ func TestSPIRELeavesOnlyConditionsToTheController(t *testing.T) {
 		t.Errorf("Report() = %v and stored %+v", err, r.stored)
 	}
 }
+
+func TestOnlyThePodsAgentCanWarnWithAKnownReason(t *testing.T) {
+	r := newRig(t)
+	warn := func(reason string) codes.Code {
+		_, err := r.Warn(t.Context(), r.caller, &discoveryv1.WarnWorkloadRequest{Pod: r.ref, Reason: reason})
+		return status.Code(err)
+	}
+	got := []codes.Code{warn(mesh.ReasonMemoryExceeded), warn("Invented")}
+	r.caller.Node = "node-2"
+	got = append(got, warn(mesh.ReasonPortInUse))
+	if !slices.Equal(got, []codes.Code{codes.OK, codes.InvalidArgument, codes.PermissionDenied}) || !slices.Equal(r.events, []string{"cart-1 MeshMemoryExceeded"}) {
+		t.Errorf("results %v, Events %q", got, r.events)
+	}
+}

@@ -4,6 +4,7 @@
 package meshquota
 
 import (
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -100,7 +101,7 @@ func (q *Quota) computeRequest(c *incremental.Node, n key.Name) int64 {
 	}
 	perPort, perEndpoint := PortSize*int64(max(1, len(o.Spec.ClusterIPs))), int64(0)
 	switch {
-	case o.Spec.ClusterIP == corev1.ClusterIPNone:
+	case o.Spec.ClusterIP == corev1.ClusterIPNone || slices.Contains(o.Spec.ClusterIPs, corev1.ClusterIPNone):
 		perPort, perEndpoint = recordSize, headlessSize
 	case o.Spec.SessionAffinity == corev1.ServiceAffinityClientIP:
 		perPort += affinitySize

@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
@@ -40,6 +41,7 @@ type rig struct {
 	cluster     *cluster
 	stopServers func()
 	client, web *netns.Pod
+	downloads   flood.Server
 }
 
 func TestAgent(t *testing.T) {
@@ -81,18 +83,12 @@ func (r *rig) newPod() *netns.Pod { return r.newPodWith(netns.IPv4Only) }
 func (r *rig) newPodWith(families netns.Families) *netns.Pod {
 	pod := netns.NewWith(r.t, r.config.NetnsDir, families)
 	for _, port := range []int{appPort, probePort} {
-		serve(r.t, pod.Listen(r.t, fmt.Sprint(":", port)), http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		flood.Serve(r.t, pod.Listen(r.t, fmt.Sprint(":", port)), http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 			_, _ = io.WriteString(w, req.Header.Get("X-Forwarded-Client-Cert"))
+			r.downloads.ServeHTTP(w, req)
 		}))
 	}
 	return pod
-}
-
-func serve(t *testing.T, l net.Listener, h http.Handler) {
-	s := &http.Server{Handler: h, ReadHeaderTimeout: timeout, Protocols: unencryptedHTTP2()}
-	s.Protocols.SetHTTP1(true)
-	go func() { _ = s.Serve(l) }() // stopped by Close
-	t.Cleanup(func() { _ = s.Close() })
 }
 
 func serviceAddress() string { return netip.AddrPortFrom(netns.NodeIP(), servicePort).String() }

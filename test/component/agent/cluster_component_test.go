@@ -6,11 +6,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"maps"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -74,6 +76,7 @@ type cluster struct {
 	pods      map[string]*meshv1.Workload // by name, which is also the UID and the ServiceAccount
 	extra     []*resource.Resource        // further resources of the Mesh scope
 	published map[scope.Scope][]*resource.Resource
+	warnings  []*discoveryv1.WarnWorkloadRequest
 }
 
 func newCluster(t *testing.T) *cluster {
@@ -175,6 +178,26 @@ func (c *cluster) Report(_ context.Context, _ fleet.Peer, req *discoveryv1.Repor
 		}
 	})
 	return &discoveryv1.ReportWorkloadResponse{}, nil
+}
+
+// Warn implements server.Workloads.
+func (c *cluster) Warn(_ context.Context, _ fleet.Peer, req *discoveryv1.WarnWorkloadRequest) (*discoveryv1.WarnWorkloadResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.warnings = append(c.warnings, req)
+	return &discoveryv1.WarnWorkloadResponse{}, nil
+}
+
+// warned returns an error unless a pod has a warning whose message contains text.
+func (c *cluster) warned(name, reason, text string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, w := range c.warnings {
+		if w.GetPod().GetName() == name && w.GetReason() == reason && strings.Contains(w.GetMessage(), text) {
+			return nil
+		}
+	}
+	return fmt.Errorf("pod %s has no warning %s with %q among %v", name, reason, text, c.warnings)
 }
 
 // schedule creates a pod, or applies change to an existing one.

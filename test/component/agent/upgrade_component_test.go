@@ -94,6 +94,7 @@ func (u *upgrade) createAgents(first *node) {
 	}
 	must.NoError(first.t, attest.WriteTokenFile(u.cluster.tokens, tokens))
 	u.agents[1].config.Termination.Drain = 4 * time.Second // pooled connections stay open for a minute
+	u.agents[1].config.Timing.Port, u.agents[2].config.Timing.Port = time.Hour, time.Second
 	u.node = u.agents[0]
 }
 
@@ -200,10 +201,14 @@ func (u *upgrade) undoneRollout(t *testing.T) {
 func (u *upgrade) replacement(t *testing.T) {
 	u.firstDrained = u.terminate()
 	u.awaitHealth(t, health.NotReady, health.Draining)
-	u.startPod(t, "before") // the agent serves the node until it has a successor
+	before := u.startPod(t, "before") // the agent serves the node until it has a successor
+	// This pod delays the successor, but cannot stop it.
+	before.Listen(t, fmt.Sprint(":", mesh.Slot(2).Port(mesh.InboundPort)))
 	u.agents[2].startAgent()
 	u.agents[2].startEnvoy()
 	u.awaitSlot(t, 2)
+	u.await(t, "an Event", func() error { return u.cluster.warned("before", mesh.ReasonPortInUse, "18028") })
+	must.NoError(t, errors.Join(usesSlot(0, before), strict(before), expect(u.cluster.reason("before"), mesh.ReasonEnrolled)))
 
 	pod := u.startPod(t, "during")
 	must.NoError(t, usesSlot(2, pod))

@@ -8,7 +8,10 @@ import (
 	"testing"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/routing/meshquota"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -53,5 +56,48 @@ func TestMemoryPerPod(t *testing.T) {
 		if each := (local - before) / pods; each > limit {
 			t.Errorf("a pod takes %d bytes, want at most %d", each, limit)
 		}
+	})
+}
+
+// The quotas of the mesh rely on these estimates. They may err on the high side.
+func TestQuotaEstimatesMatchEnvoy(t *testing.T) {
+	const ports, endpoints, grants = 100, 20, 100
+	r := newRig(t, plan.Config{})
+	first := r.pod("shop", "first")
+	r.sync()
+	expect := func(what string, estimate, n int, change func()) {
+		t.Helper()
+		before := r.heap()
+		change()
+		r.sync()
+		each := (r.heap() - before) / n
+		t.Logf("%s takes %d bytes", what, each)
+		if estimate < each*8/10 || estimate > each*3 {
+			t.Errorf("%s takes %d bytes, but the estimate is %d", what, each, estimate)
+		}
+	}
+	var services []service
+	expect("a port", meshquota.PortSize, ports, func() {
+		for i := range ports {
+			services = append(services, r.service(fmt.Sprint("service-", i), isHTTP, first.endpoint(echoPort)))
+		}
+	})
+	expect("an endpoint", meshquota.EndpointSize, ports*endpoints, func() {
+		for n, s := range services {
+			list := []*meshv1.Endpoint{first.endpoint(echoPort)}
+			for i := range endpoints {
+				e := first.endpoint(echoPort)
+				e.Ip, e.PodName = fmt.Sprintf("198.18.%d.%d", 100+n, 1+i), fmt.Sprintf("service-%d-5d8f7c9b6d-%05d", n, i)
+				list = append(list, e)
+			}
+			r.setEndpoints(s, list...)
+		}
+	})
+	expect("a grant", envoymesh.GrantSize, grants, func() {
+		var list []mesh.Grant
+		for i := range grants {
+			list = append(list, mesh.Grant{Principal: identity("web", fmt.Sprint("caller-", i)), Port: echoPort})
+		}
+		r.allow(first, list...)
 	})
 }

@@ -31,18 +31,43 @@ func (r *Rig) Process(namespace, pod, program string) int {
 // process in the pod would. It accepts only IP addresses, because the host does not use the cluster's DNS.
 func (r *Rig) DialFrom(pod string) traffic.Dial {
 	r.Helper()
-	path := fmt.Sprintf("/proc/%d/ns/net", r.Process(r.Namespace, pod, "probe"))
+	inside := r.inside(pod)
 	return func(ctx context.Context, network, address string) (conn net.Conn, err error) {
-		done := make(chan struct{})
-		go func() {
-			defer close(done)
-			runtime.LockOSThread() // never unlocked, so the thread ends with the goroutine
-			if err = enter(path); err == nil {
-				conn, err = (&net.Dialer{}).DialContext(ctx, network, address)
-			}
-		}()
-		<-done
+		err = inside(func() (err error) {
+			conn, err = (&net.Dialer{}).DialContext(ctx, network, address)
+			return err
+		})
 		return conn, err
+	}
+}
+
+// ListenIn opens a TCP listener inside a running probe pod.
+func (r *Rig) ListenIn(pod, address string) (l net.Listener) {
+	r.Helper()
+	if err := r.inside(pod)(func() (err error) {
+		l, err = new(net.ListenConfig).Listen(r.Context(), "tcp4", address)
+		return err
+	}); err != nil {
+		r.Fatal(err)
+	}
+	return l
+}
+
+// inside returns a function that calls its argument in the network namespace of a probe pod.
+func (r *Rig) inside(pod string) func(func() error) error {
+	r.Helper()
+	path := fmt.Sprintf("/proc/%d/ns/net", r.Process(r.Namespace, pod, "probe"))
+	return func(call func() error) error {
+		done := make(chan error)
+		go func() {
+			runtime.LockOSThread() // never unlocked, so the thread ends with the goroutine
+			err := enter(path)
+			if err == nil {
+				err = call()
+			}
+			done <- err
+		}()
+		return <-done
 	}
 }
 

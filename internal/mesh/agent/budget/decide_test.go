@@ -1,0 +1,105 @@
+package budget
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"aether.io/aether/internal/mesh/agent/warning"
+	"aether.io/aether/internal/mesh/sockdiag"
+	"aether.io/aether/internal/model/mesh"
+)
+
+const mib = 1 << 20
+
+// defaults are about those of an Envoy with 1 GiB.
+var defaults = Limits{Memory: 949 * mib, Heap: 715 * mib, Connections: 50_000, Sockets: 85_000}
+
+func podIn(namespace, name string) *Pod {
+	return &Pod{Pod: warning.Pod{Namespace: namespace, Name: name}}
+}
+
+func idle(pod *Pod, n int) []socket {
+	return slices.Repeat([]socket{{sockdiag.Socket{Listener: mesh.TCPPort}, pod}, {pod: pod}}, n)
+}
+
+func stalled(pod *Pod, n int) []socket {
+	return slices.Repeat([]socket{{sockdiag.Socket{Listener: mesh.TCPPort, Unsent: true, Memory: mib / 4}, pod}, {sockdiag.Socket{Memory: mib / 4}, pod}}, n)
+}
+
+func calledBy(caller string, sockets []socket) []socket {
+	for i := 0; i < len(sockets); i += 2 {
+		sockets[i].Listener, sockets[i].Peer = mesh.InboundPort, netip.MustParseAddr(caller)
+	}
+	return sockets
+}
+
+func TestOnlyTheHeaviestLoseConnections(t *testing.T) {
+	noisy, sibling, neighbor := podIn("a", "noisy"), podIn("a", "sibling"), podIn("b", "neighbor")
+	var replicas []socket
+	for range 40 {
+		replicas = append(replicas, stalled(podIn("a", "replica"), 20)...)
+	}
+	for name, tt := range map[string]struct {
+		limits   Limits
+		heap     int64
+		sockets  []socket
+		exceeded resource
+		want     []string
+	}{
+		"10,000 connections of one pod fit": {defaults, 480 * mib, idle(neighbor, 10_000), memory, nil},
+		"stalled connections go first": {
+			defaults, 400 * mib, slices.Concat(idle(noisy, 100), stalled(noisy, 800), stalled(sibling, 5), stalled(neighbor, 20)), memory, []string{"noisy stalled"},
+		},
+		"kernel buffers alone": {
+			defaults, 100 * mib, slices.Repeat([]socket{{sockdiag.Socket{Listener: mesh.TCPPort, Memory: 8 * mib}, noisy}}, 100), memory, []string{"noisy idle"},
+		},
+		"many light pods of one namespace": {defaults, 400 * mib, slices.Concat(replicas, stalled(neighbor, 100)), memory, []string{"replica stalled"}},
+		"a server keeps its other callers": {
+			defaults, 400 * mib, slices.Concat(calledBy("10.0.0.1", stalled(neighbor, 800)), calledBy("10.0.0.2", stalled(neighbor, 20))), memory, []string{"neighbor stalled from 10.0.0.1"},
+		},
+		"light pods do not pay for an overload with another cause": {defaults, 750 * mib, stalled(neighbor, 40), memory, nil},
+		"the connection limit is available in full":                {Limits{Connections: 1000}, 0, idle(noisy, 1000), memory, nil},
+		"one connection more":                                      {Limits{Connections: 1000}, 0, slices.Concat(idle(noisy, 901), idle(neighbor, 100)), connections, []string{"noisy idle"}},
+		"file descriptors":                                         {Limits{Sockets: 2000}, 0, slices.Concat(idle(noisy, 901), idle(neighbor, 100)), descriptors, []string{"noisy idle"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := measure(tt.heap, tt.sockets)
+			exceeded, chosen := tt.limits.decide(u, tt.sockets)
+			kinds := map[string]bool{}
+			for i := range chosen {
+				s := &chosen[i]
+				kind := fmt.Sprint(s.pod.Name, map[bool]string{true: " stalled", false: " idle"}[s.Unsent])
+				if s.Peer.IsValid() {
+					kind += " from " + s.Peer.String()
+				}
+				kinds[kind] = true
+			}
+			if got := slices.Sorted(maps.Keys(kinds)); exceeded != tt.exceeded || !slices.Equal(got, tt.want) || len(chosen) > len(tt.sockets)/4 {
+				t.Errorf("limit %d closes %d of %d sockets: %q; want limit %d and a few of %q", exceeded, len(chosen), len(tt.sockets), got, tt.exceeded, tt.want)
+			}
+			if safe := tt.limits.safeFor(u) >= 0; safe != (tt.want == nil) {
+				t.Errorf("safeFor returns %s", tt.limits.safeFor(u))
+			}
+		})
+	}
+}
+
+func TestSocketsAreListedOnlyAfterGrowth(t *testing.T) {
+	e := &Enforcer{c: Config{Limits: defaults}, now: gauges{heap: 100 * mib, kernel: 10 * mib, sockets: 1000}}
+	expect := func(when string, listed bool) {
+		t.Helper()
+		if got := defaults.safeFor(e.bound()) < 0; got != listed {
+			t.Errorf("%s: listed is %t", when, got)
+		}
+	}
+	expect("on an ordinary node", false)
+	e.now.kernel = 2000 * mib
+	expect("with large buffers on the node", true)
+	e.lowest, e.measured = e.now, usage{heap: e.now.heap}
+	expect("after they turned out to be those of other processes", false)
+	e.now.kernel += 800 * mib
+	expect("after further growth", true)
+}

@@ -1,0 +1,44 @@
+package reconcile
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"aether.io/aether/internal/mesh/agent/lifecycle"
+	"aether.io/aether/internal/mesh/agent/warning"
+	"aether.io/aether/internal/model/mesh"
+)
+
+func TestGrantsOfANamespaceAreLimited(t *testing.T) {
+	var warned []string
+	r := &Reconciler{pods: map[string]*pod{}, c: Config{MaxGrants: 10, Warn: func(p warning.Pod, reason, _ string) { warned = append(warned, p.Name+" "+reason) }}}
+	add := func(namespace, name string, grants, former int) {
+		p := r.pod(name, time.Unix(int64(len(r.pods)), 0))
+		p.Namespace, p.Name, p.want.Listeners = namespace, name, lifecycle.AllListeners
+		p.Access = &mesh.Access{Restricted: true, Grants: make([]mesh.Grant, grants), Former: make([]mesh.Grant, former)}
+	}
+	expect := func(want map[string]string, warnings ...string) {
+		t.Helper()
+		r.admitGrants()
+		for name, counts := range want {
+			if a := r.pods[name].admitted; !a.Restricted || fmt.Sprint(len(a.Grants), "+", len(a.Former)) != counts {
+				t.Errorf("pod %s has %+v, want %s grants", name, a, counts)
+			}
+		}
+		if !slices.Equal(warned, warnings) {
+			t.Errorf("warnings %q, want %q", warned, warnings)
+		}
+	}
+	add("shop", "old", 4, 4)
+	add("shop", "middle", 4, 0)
+	add("web", "other", 10, 0)
+	expect(map[string]string{"old": "4+2", "middle": "4+0", "other": "10+0"})
+	unchanged := r.pods["other"].admitted
+	add("shop", "a-new", 4, 0)
+	expect(map[string]string{"old": "4+0", "middle": "4+0", "a-new": "2+0"}, "a-new MeshGrantsExceeded")
+	if r.pods["other"].admitted != unchanged {
+		t.Error("the access of another namespace's pod was replaced")
+	}
+}
