@@ -126,6 +126,7 @@ nav:
           - reference/configuration.md
       - Mesh:
           - reference/mesh-traffic.md
+          - reference/mesh-budgets.md
           - reference/mesh-routes.md
           - reference/mesh-node.md
           - reference/mesh-upgrade.md

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/largemesh"
 	"aether.io/aether/test/framework/netns"
 	"aether.io/aether/test/framework/wait"
@@ -85,7 +86,7 @@ func newLargeNode(t *testing.T, program string, pods int, remote largemesh.Mesh)
 	n.agent, n.envoy = n.startProcesses(t, program)
 	for i := range pods {
 		pod := netns.New(t, n.config.NetnsDir)
-		serve(t, pod.Listen(t, fmt.Sprint(":", appPort)), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		flood.Serve(t, pod.Listen(t, fmt.Sprint(":", appPort)), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, localName(i))
 		}))
 		n.local = append(n.local, pod)
