@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
@@ -48,6 +50,19 @@ func guardedRanges() []string {
 		"::/96", "::ffff:0:0/96", "fe80::/10", // the first two include :: and ::1, and embed IPv4 addresses
 		"100.100.100.200/32", "168.63.129.16/32", "fd00:ec2::/32", "fd20:ce::254/128", // Alibaba Cloud, Azure, AWS and Google Cloud
 	}
+}
+
+var guardedPrefixes = sync.OnceValue(func() (list []netip.Prefix) {
+	for _, cidr := range guardedRanges() {
+		list = append(list, netip.MustParsePrefix(cidr))
+	}
+	return list
+})
+
+// IsGuarded reports whether an address leads to the host that dials it, or to a cloud's metadata service.
+func IsGuarded(ip netip.Addr) bool {
+	ip = ip.WithZone("") // no prefix contains an address that has a zone
+	return slices.ContainsFunc(guardedPrefixes(), func(p netip.Prefix) bool { return p.Contains(ip) })
 }
 
 // IsZero reports whether the backend is unset.

@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
@@ -36,8 +37,12 @@ type Config struct {
 	PublishAddresses []string // status.addresses of shared Gateways: IPs or host names; may be empty
 	PortOffset       uint32   // added to a listener's port to get the bound one
 	// GatewayServices means that a Service exposes each Gateway. The Service supplies the bound ports and the
-	// addresses, so PortOffset and PublishAddresses are ignored.
+	// addresses, so PortOffset and PublishAddresses are ignored. It also means that the proxies run on
+	// Kubernetes, so [backend.GuardKubernetes] applies to the addresses that they dial.
 	GatewayServices bool
+	// Offline means that the objects come from files and that no proxy receives the resources. With
+	// GatewayServices, it selects [backend.GuardManifests].
+	Offline bool
 	// Standalone means that the shared proxies serve every Gateway, without Services. The caller persists
 	// the parameters from each [Delta] and passes them back as [infra.LastGoodKind] objects. It cannot be
 	// combined with GatewayServices.
@@ -63,6 +68,16 @@ type Config struct {
 	TrustDomain string
 	// Namespaces lists the watched namespaces. Nil means all. No other namespace can join the mesh.
 	Namespaces []string
+}
+
+func (c Config) guard() backend.Guard {
+	switch {
+	case !c.GatewayServices:
+		return backend.GuardNone
+	case c.Offline:
+		return backend.GuardManifests
+	}
+	return backend.GuardKubernetes
 }
 
 // DefaultSharedMemory fits about 7,000 routes, each with its own host and Service. It leaves an Envoy
@@ -152,6 +167,7 @@ func New(c Config) (*Graph, error) {
 			Exposure:           gateway.Exposure{RouteKinds: RouteKinds().ByProtocol(), PublishAddresses: slices.Clone(c.PublishAddresses), PortOffset: c.PortOffset, SharedOnly: c.SharedOnly},
 			GatewayServices:    c.GatewayServices,
 			Standalone:         c.Standalone,
+			Guard:              c.guard(),
 			System:             c.System,
 			Collector:          c.Collector,
 			SharedMemory:       c.SharedMemory,

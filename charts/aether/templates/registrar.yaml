@@ -5,6 +5,9 @@
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [list, watch]
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [referencegrants]
+  verbs: [list, watch]
 {{- end }}
 {{- if include "aether.mesh" . }}
 {{- include "aether.checkMesh" . }}

@@ -141,7 +141,7 @@ func watchedPermissions(s settings, namespace string) []permission {
 	if s.mesh {
 		r.allow("patch", "pods/status")
 		r.account = svid.RegistrarAccount
-		r.allow("list watch", "services pods endpointslices.discovery.k8s.io")
+		r.allow("list watch", "services pods endpointslices.discovery.k8s.io referencegrants.gateway.networking.k8s.io")
 	}
 	return r.list
 }

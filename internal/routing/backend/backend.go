@@ -22,6 +22,10 @@ const ReasonInvalidTLS gatewayv1.RouteConditionReason = "InvalidBackendTLSPolicy
 // mutual TLS, but the Gateway reaches it in another way.
 const ReasonStrictMTLS gatewayv1.RouteConditionReason = "StrictMTLS"
 
+// ReasonEndpointsDropped is the reason of a route's Endpoints condition if the EndpointSlices of a backend list
+// addresses that must not be dialed.
+const ReasonEndpointsDropped gatewayv1.RouteConditionReason = "EndpointsDropped"
+
 // Port holds the fields of a Service port that routes and clusters depend on.
 type Port struct {
 	Invalid  condition.Problem // why the port cannot be a backend; if set, the other fields are zero

@@ -2,6 +2,7 @@ package backend
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -13,13 +14,17 @@ import (
 	"k8s.io/utils/ptr"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/routing/backend/podindex"
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/routing/key"
 )
 
 // Identify returns the mesh identity of an endpoint's address, or "" if it has none. ref is the
-// endpoint's targetRef, which may be nil. If ok is false, the address must not be used yet.
-type Identify func(ref *corev1.ObjectReference, ip netip.Addr) (identity string, ok bool)
+// endpoint's targetRef, which may be nil. An error explains why the address must not be used.
+type Identify func(ref *corev1.ObjectReference, ip netip.Addr) (identity string, err error)
+
+// ErrUnmatched is the error of an [Identify] for an address that waits for its pod. That is routine, so it
+// does not count as dropped.
+var ErrUnmatched = errors.New("the endpoint's pod is unknown")
 
 // Endpoints collects the addresses of one Service port from its EndpointSlices.
 type Endpoints struct {
@@ -27,6 +32,8 @@ type Endpoints struct {
 	Family corev1.IPFamily
 	// UDP selects the UDP ports of the slices instead of their TCP ports.
 	UDP bool
+	// Guard decides which addresses may be dialed.
+	Guard Guard
 	// Identify is nil without the mesh.
 	Identify Identify
 
@@ -35,7 +42,8 @@ type Endpoints struct {
 	slices      int             // number of slices added
 	withPort    int             // number of slices that have the port
 	blank       int             // number of slices without ports and endpoints
-	unmatched   int             // number of addresses that Identify rejected
+	unmatched   int             // number of addresses that wait for their pods
+	dropped     []string        // the other unusable addresses, each with its slice and the reason
 }
 
 // Add collects a slice's addresses for the named Service port, and reports whether it found any. Ports
@@ -57,19 +65,20 @@ func (e *Endpoints) Add(s *discoveryv1.EndpointSlice, port string) bool {
 			continue
 		}
 		for _, a := range s.Endpoints[i].Addresses {
-			ip, ok := podindex.ParseAddress(a)
-			if !ok {
-				continue
+			identity := ""
+			ip, err := e.Guard.Endpoint(s.AddressType, a)
+			if err == nil && e.Identify != nil {
+				identity, err = e.Identify(s.Endpoints[i].TargetRef, ip)
 			}
-			address := podOf(envoy.Address{IP: ip.String(), Port: uint32(number)}, s, i)
-			if e.Identify != nil {
-				if address.Identity, ok = e.Identify(s.Endpoints[i].TargetRef, ip); !ok {
-					e.unmatched++
-					continue
-				}
+			switch {
+			case errors.Is(err, ErrUnmatched):
+				e.unmatched++
+			case err != nil:
+				e.dropped = append(e.dropped, fmt.Sprintf("%s in EndpointSlice %s (%v)", a, s.Name, err))
+			default:
+				*to = append(*to, podOf(envoy.Address{IP: ip.String(), Port: uint32(number), Identity: identity}, s, i))
+				found = true
 			}
-			*to = append(*to, address)
-			found = true
 		}
 	}
 	return found
@@ -135,11 +144,31 @@ func preferFamily(all []envoy.Address, family corev1.IPFamily) []envoy.Address {
 	return all
 }
 
-// EmptyReason explains why the Service port has no endpoints, or returns "" if it has some.
-func (e *Endpoints) EmptyReason(service key.Name, port Port) string {
+// Missing explains the endpoints that a Service port lacks.
+type Missing struct {
+	EmptyReason string // why there are no endpoints; empty if there are some
+	Dropped     string // the addresses that must not be dialed, and why; empty if there are none
+}
+
+// maxDropped limits the addresses that a message names.
+const maxDropped = 3
+
+// Missing returns the same result for any order of the slices.
+func (e *Endpoints) Missing(service key.Name, port Port) Missing {
+	var dropped string
+	if len(e.dropped) > 0 {
+		slices.Sort(e.dropped)
+		e.dropped = slices.Compact(e.dropped)
+		dropped = "dropped " + abridge.Names(e.dropped, maxDropped)
+	}
+	if len(e.ready)+len(e.terminating) > 0 {
+		return Missing{Dropped: dropped}
+	}
+	return Missing{EmptyReason: cmp.Or(dropped, e.emptyReason(service, port)), Dropped: dropped}
+}
+
+func (e *Endpoints) emptyReason(service key.Name, port Port) string {
 	switch {
-	case len(e.ready)+len(e.terminating) > 0:
-		return ""
 	case e.unmatched > 0:
 		return "the targetRef of each ready endpoint names a pod that does not exist or does not have the endpoint's address"
 	case e.slices == 0 && port.Selector:

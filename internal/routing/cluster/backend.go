@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"net/url"
 	"strings"
 
@@ -21,7 +22,13 @@ import (
 // computePort extracts one port, so that other changes to the Service do not propagate.
 func (t *Clusters) computePort(c *incremental.Node, k key.Service) backend.Port {
 	o, _ := store.Get[*corev1.Service](t.entries, c, k.Service.Object(object.Service))
-	return backend.ReadPort(k, o)
+	port := backend.ReadPort(k, o)
+	if ip, err := netip.ParseAddr(port.External.Host); err == nil { // Envoy checks the addresses of a name
+		if err := t.guard.Check(ip); err != nil {
+			return backend.Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s: spec.externalName %s: %v", k.Service, ip, err)}
+		}
+	}
+	return port
 }
 
 // computeBackend adds the name and validity of the port's BackendTLSPolicy. It omits the TLS settings,

@@ -33,6 +33,8 @@ type Config struct {
 	Tuning func(*incremental.Node, object.Key) envoy.Tuning
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
+	// Guard decides which addresses proxies may dial.
+	Guard backend.Guard
 	// Mesh is nil if the mesh is disabled. Otherwise Entries must hold the Pods.
 	Mesh *Mesh
 }
@@ -45,6 +47,7 @@ type Clusters struct {
 	defaults    gateway.Backends // the settings of shared clusters
 	tuning      func(*incremental.Node, object.Key) envoy.Tuning
 	workers     int
+	guard       backend.Guard
 	mesh        *Mesh
 	pods        *podindex.Index // nil without the mesh
 
@@ -61,7 +64,7 @@ type Clusters struct {
 
 // New adds the cluster collections to a graph.
 func New(s *incremental.Graph, c Config) *Clusters {
-	t := &Clusters{entries: c.Entries, credentials: c.Credentials, policies: c.Policies, defaults: gateway.DefaultBackends(), tuning: c.Tuning, workers: c.SharedWorkers}
+	t := &Clusters{entries: c.Entries, credentials: c.Credentials, policies: c.Policies, defaults: gateway.DefaultBackends(), tuning: c.Tuning, workers: c.SharedWorkers, guard: c.Guard}
 	if t.mesh = c.Mesh; t.mesh != nil {
 		t.pods = podindex.New(s, c.Entries, t.mesh.TrustDomain)
 	}
@@ -107,8 +110,9 @@ type Cluster struct {
 	Cluster, Endpoints *resource.Resource
 	Policy             key.Name          // the policy that supplies the CA bundle, if any
 	Certificate        key.Name          // the client certificate Secret, if any
-	EmptyReason        string            // why there are no endpoints; empty if there are some
 	Refused            condition.Problem // why the endpoints refuse the connections of this cluster, if they do
+
+	backend.Missing
 
 	// UDP holds the endpoints for datagrams. They have no resources, because each UDP listener combines the
 	// endpoints of its backends in its own cluster.
@@ -123,8 +127,8 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		return Cluster{}
 	}
 	if port.UDP {
-		ends, why := t.endpoints(c, k, port, nil)
-		return Cluster{UDP: ends, EmptyReason: why}
+		ends, missing := t.endpoints(c, k, port, nil)
+		return Cluster{UDP: ends, Missing: missing}
 	}
 	m := envoy.Cluster{Name: k.Cluster(), Protocol: protocol(k, port), RouteRetry: k.RouteRetry, Origin: []object.Key{k.Service.Object(object.Service)}}
 	m.Pool = t.defaults.Pool(m.Protocol)
@@ -155,8 +159,8 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 	if m.External = port.External; !m.External.IsZero() {
 		m.External.OnDemand = k.Lookup
 	} else {
-		ends, why := t.endpoints(c, k, port, t.identify(c, k.Service.Namespace, port))
-		out.EmptyReason = why
+		ends, missing := t.endpoints(c, k, port, t.identify(c, k.Service.Namespace, port, out.Certificate != key.Name{}))
+		out.Missing = missing
 		out.Refused = t.bypassMesh(c, k, port, ends.Addresses)
 		m.Peers = ends.MeshPeers()
 		if out.Endpoints, err = ends.Resource(); err != nil {
@@ -172,10 +176,10 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 	return out
 }
 
-// endpoints returns the endpoints of a Service port and, if there are none, the reason.
-func (t *Clusters) endpoints(c *incremental.Node, k key.Service, port backend.Port, identify backend.Identify) (ends envoy.Endpoints, emptyReason string) {
-	found := backend.Endpoints{Family: port.Family, UDP: port.UDP, Identify: identify}
-	ends = envoy.Endpoints{Cluster: k.Cluster(), Origin: []object.Key{k.Service.Object(object.Service)}}
+// endpoints returns the endpoints of a Service port and explains those that it lacks.
+func (t *Clusters) endpoints(c *incremental.Node, k key.Service, port backend.Port, identify backend.Identify) (envoy.Endpoints, backend.Missing) {
+	found := backend.Endpoints{Family: port.Family, UDP: port.UDP, Guard: t.guard, Identify: identify}
+	ends := envoy.Endpoints{Cluster: k.Cluster(), Origin: []object.Key{k.Service.Object(object.Service)}}
 	for n, s := range t.slices.All(c, k.Service) {
 		if found.Add(s, port.Name) {
 			ends.Origin = append(ends.Origin, key.Name{Namespace: k.Service.Namespace, Name: n}.Object(object.EndpointSlice))
@@ -183,7 +187,7 @@ func (t *Clusters) endpoints(c *incremental.Node, k key.Service, port backend.Po
 	}
 	slices.SortFunc(ends.Origin, object.Key.Compare)
 	ends.Addresses = found.Addresses()
-	return ends, found.EmptyReason(k.Service, port)
+	return ends, found.Missing(k.Service, port)
 }
 
 // tune returns the settings that a cluster gets from its policy. An external name gets no health checks,

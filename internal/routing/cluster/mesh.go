@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +11,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/backend/podindex"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -40,15 +42,52 @@ func (c Cluster) ForProxy(identity func() string) *resource.Resource {
 }
 
 // identify returns the function that finds the identities of a Service's endpoints, or nil without the
-// mesh. An endpoint whose pod is unknown waits for it only if that pod could be enrolled.
-func (t *Clusters) identify(c *incremental.Node, namespace string, port backend.Port) backend.Identify {
+// mesh. An endpoint whose pod is unknown waits for it only if that pod could be enrolled. certificate means
+// that the cluster presents a Gateway's client certificate, which is an identity too.
+func (t *Clusters) identify(c *incremental.Node, namespace string, port backend.Port, certificate bool) backend.Identify {
 	if t.mesh == nil {
 		return nil
 	}
-	return func(ref *corev1.ObjectReference, ip netip.Addr) (string, bool) {
+	usesMesh := port.Policy == key.Name{}
+	return func(ref *corev1.ObjectReference, ip netip.Addr) (string, error) {
 		pod, known := t.pods.Match(c, namespace, ref, ip)
-		return pod.Identity, known || port.Policy != (key.Name{}) || !t.mesh.Managed(c, cmp.Or(ref.Namespace, namespace))
+		if certificate { // a false targetRef must not hide the pod
+			if err := t.checkGrant(c, namespace, t.pods.Owner(c, ip)); err != nil {
+				return "", err
+			}
+		}
+		switch {
+		case !usesMesh:
+		case !known && t.mesh.Managed(c, cmp.Or(ref.Namespace, namespace)):
+			return "", backend.ErrUnmatched
+		case pod.Identity != "":
+			return pod.Identity, t.checkGrant(c, namespace, pod)
+		}
+		return pod.Identity, nil
 	}
+}
+
+// checkGrant returns an error if the clients of a namespace's EndpointSlices must not present an identity to a pod.
+func (t *Clusters) checkGrant(c *incremental.Node, namespace string, pod podindex.Pod) error {
+	if t.pods.Granted(c, namespace, pod) {
+		return nil
+	}
+	return fmt.Errorf("a pod of namespace %s, where no ReferenceGrant allows references to it from EndpointSlices in namespace %s", pod.Namespace, namespace)
+}
+
+// MissingInMesh explains the endpoints that the registrar's record of a Service port lacks. It ignores those
+// that only wait for their pods. The mesh must be enabled.
+func (t *Clusters) MissingInMesh(c *incremental.Node, service key.Name, port backend.Port) backend.Missing {
+	found := backend.Endpoints{Guard: t.guard, Identify: func(ref *corev1.ObjectReference, ip netip.Addr) (string, error) {
+		if pod, _ := t.pods.Match(c, service.Namespace, ref, ip); pod.Identity != "" {
+			return pod.Identity, t.checkGrant(c, service.Namespace, pod)
+		}
+		return "", nil
+	}}
+	for _, s := range t.slices.Each(c, service) {
+		found.Add(s, port.Name)
+	}
+	return found.Missing(service, port)
 }
 
 // bypassMesh clears the identities of the addresses of a port with a BackendTLSPolicy, which are reached

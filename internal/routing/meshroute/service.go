@@ -11,12 +11,12 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -25,12 +25,12 @@ import (
 
 // Services reads Services as the mesh uses them.
 type Services struct {
-	entries *store.Entries
-	managed func(c *incremental.Node, namespace string) bool
+	entries  *store.Entries
+	clusters *cluster.Clusters
+	managed  func(c *incremental.Node, namespace string) bool
 
-	slices      incremental.Group[key.Name, string, *discoveryv1.EndpointSlice] // by Service
-	service     *incremental.Collection[key.Name, service]
-	emptyReason *incremental.Collection[key.Service, string]
+	service *incremental.Collection[key.Name, service]
+	missing *incremental.Collection[key.Service, backend.Missing]
 }
 
 // service holds all that routes read from a Service, so that its other changes stop here.
@@ -50,11 +50,10 @@ type port struct {
 
 // NewServices adds the Service collections to a graph. managed reports whether the pods of a namespace
 // belong in the mesh.
-func NewServices(s *incremental.Graph, entries *store.Entries, managed func(c *incremental.Node, namespace string) bool) *Services {
-	x := &Services{entries: entries, managed: managed}
-	entries.Root(object.EndpointSlice, incremental.NewCollection(s, x.indexSlice))
+func NewServices(s *incremental.Graph, entries *store.Entries, clusters *cluster.Clusters, managed func(c *incremental.Node, namespace string) bool) *Services {
+	x := &Services{entries: entries, clusters: clusters, managed: managed}
 	x.service = incremental.NewCollection(s, x.computeService)
-	x.emptyReason = incremental.NewCollection(s, x.computeEmptyReason)
+	x.missing = incremental.NewCollection(s, x.computeMissing)
 	return x
 }
 
@@ -100,24 +99,13 @@ func (x *Services) CheckBackend(c *incremental.Node, k key.Service) condition.Pr
 	return condition.Problem{}
 }
 
-// EmptyReason explains why a valid backend has no endpoints, or returns "" if it has some.
-func (x *Services) EmptyReason(c *incremental.Node, k key.Service) string {
-	return x.emptyReason.Get(c, k)
+// Missing explains the endpoints that a valid backend lacks.
+func (x *Services) Missing(c *incremental.Node, k key.Service) backend.Missing {
+	return x.missing.Get(c, k)
 }
 
-func (x *Services) computeEmptyReason(c *incremental.Node, k key.Service) string {
+func (x *Services) computeMissing(c *incremental.Node, k key.Service) backend.Missing {
 	s := x.service.Get(c, k.Service)
 	p, _ := s.port(k.Port)
-	var found backend.Endpoints
-	for _, slice := range x.slices.All(c, k.Service) {
-		found.Add(slice, p.Name)
-	}
-	return found.EmptyReason(k.Service, backend.Port{Name: p.Name, Selector: s.Selector})
-}
-
-func (x *Services) indexSlice(c *incremental.Node, n key.Name) struct{} {
-	if o, exists := store.Get[*discoveryv1.EndpointSlice](x.entries, c, n.Object(object.EndpointSlice)); exists {
-		x.slices.Put(c, key.Name{Namespace: n.Namespace, Name: o.Labels[discoveryv1.LabelServiceName]}, n.Name, o)
-	}
-	return struct{}{}
+	return x.clusters.MissingInMesh(c, k.Service, backend.Port{Name: p.Name, Selector: s.Selector})
 }

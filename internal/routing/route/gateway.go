@@ -190,6 +190,6 @@ func (p *gatewayParents) withClusters(c *incremental.Node, b *binding, names []r
 	return names
 }
 
-func (p *gatewayParents) emptyReason(c *incremental.Node, k key.Service) string {
-	return p.config.Clusters.Get(c, k).EmptyReason
+func (p *gatewayParents) missing(c *incremental.Node, k key.Service) backend.Missing {
+	return p.config.Clusters.Get(c, k).Missing
 }

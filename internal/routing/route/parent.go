@@ -44,8 +44,8 @@ type admitter interface {
 type reporter interface {
 	// requiredResources returns the resources that a proxy needs to serve the binding.
 	requiredResources(c *incremental.Node, b *binding) []resource.Name
-	// emptyReason explains why a cluster has no endpoints, or returns "" if it has some.
-	emptyReason(c *incremental.Node, k key.Service) string
+	// missing explains the endpoints that a cluster lacks.
+	missing(c *incremental.Node, k key.Service) backend.Missing
 }
 
 // ParentOf returns the object that a parentRef of a route in the given namespace names, and

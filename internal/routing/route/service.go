@@ -142,6 +142,6 @@ func (p *serviceParents) requiredResources(c *incremental.Node, b *binding) []re
 	return names
 }
 
-func (p *serviceParents) emptyReason(c *incremental.Node, k key.Service) string {
-	return p.mesh.Services.EmptyReason(c, k)
+func (p *serviceParents) missing(c *incremental.Node, k key.Service) backend.Missing {
+	return p.mesh.Services.Missing(c, k)
 }

@@ -8,6 +8,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -16,8 +17,8 @@ import (
 )
 
 // ConditionEndpoints is present, and False, while a route sends requests to a Service without
-// endpoints or has a rule whose weights are all zero. The Gateway API requires ResolvedRefs to be
-// True in both cases, although the requests fail.
+// endpoints or with dropped ones, or has a rule whose weights are all zero. The Gateway API requires
+// ResolvedRefs to be True in these cases, although requests may fail.
 const (
 	ConditionEndpoints gatewayv1.RouteConditionType   = "config.aether.io/Endpoints"
 	ReasonNoEndpoints  gatewayv1.RouteConditionReason = "NoEndpoints"
@@ -108,6 +109,14 @@ func (r *Routes) unreachable(c *incremental.Node, b *binding, own *rules) condit
 			list = append(list, p)
 		}
 	}
+	for _, service := range own.Backends {
+		if slices.Contains(own.Weighted, service) {
+			continue
+		}
+		if p := dropped(service, r.parentKind(b).missing(c, service)); !p.IsZero() { // such as a mirror
+			list = append(list, p)
+		}
+	}
 	if b.Layer4 != nil && b.Layer4.NoWeight {
 		list = append(list, condition.Problemf(ReasonNoWeight, "no backend has a weight above 0, so all traffic is rejected"))
 	}
@@ -118,17 +127,26 @@ func (r *Routes) unreachable(c *incremental.Node, b *binding, own *rules) condit
 }
 
 func (r *Routes) noEndpoints(c *incremental.Node, b *binding, k key.Service) condition.Problem {
-	why := r.parentKind(b).emptyReason(c, k)
+	missing := r.parentKind(b).missing(c, k)
+	why := missing.EmptyReason
 	if why == "" && b.Parent.Kind != object.Service {
-		return r.config.Clusters.Get(c, k).Refused
+		return r.config.Clusters.Get(c, k).Refused.And(dropped(k, missing))
 	}
 	if why == "" {
-		return condition.Problem{}
+		return dropped(k, missing)
 	}
 	if b.Layer4 != nil {
 		return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so its share of the traffic is rejected: %s", k.Service, k.Port, why)
 	}
 	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, b.rules().Protocol.UnavailableStatus(), why)
+}
+
+// dropped returns the problem of a Service port with addresses that must not be dialed, if it has any.
+func dropped(k key.Service, missing backend.Missing) condition.Problem {
+	if missing.Dropped == "" {
+		return condition.Problem{}
+	}
+	return condition.Problemf(backend.ReasonEndpointsDropped, "Service %s port %d: %s", k.Service, k.Port, missing.Dropped)
 }
 
 // appendBackendCauses attributes backend problems to the fields that cause them. The first parent

@@ -58,11 +58,17 @@ func unprotected(t policy.Target, listeners []string) condition.Problem {
 	return condition.Problem{Message: fmt.Sprintf("the policy does not protect the TLS, TCP and UDP listeners of %s (%s)", t, names)}
 }
 
-// noteEmptyServices extends a message with the Services that a policy calls and that have no endpoints.
+// noteEmptyServices extends a message with the Services that a policy calls and that lack endpoints.
 func (p *Policies) noteEmptyServices(c *incremental.Node, message string, services []key.Service) string {
 	for _, s := range services {
-		note := fmt.Sprintf("; Service %s port %d has no endpoints, so requests that need it fail", s.Service, s.Port)
-		if p.config.Clusters.Get(c, s).EmptyReason != "" && !strings.Contains(message, note) {
+		missing, note := p.config.Clusters.Get(c, s).Missing, ""
+		if missing.EmptyReason != "" {
+			note = fmt.Sprintf("; Service %s port %d has no endpoints, so requests that need it fail", s.Service, s.Port)
+		}
+		if missing.Dropped != "" {
+			note += fmt.Sprintf("; Service %s port %d: %s", s.Service, s.Port, missing.Dropped)
+		}
+		if !strings.Contains(message, note) {
 			message += note
 		}
 	}

@@ -103,6 +103,9 @@ func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
 		return Outcome{}, fmt.Sprintf("backend %s has no endpoints: %s", backendName(s), of.EmptyReason)
 	}
 	o.Backend = backendName(s)
+	if of.Dropped != "" {
+		a.note("backend %s: %s", o.Backend, of.Dropped)
+	}
 	if in, is := a.in.Objects[service].(*corev1.Service); is && in.Spec.Type == corev1.ServiceTypeExternalName {
 		a.note("%s is the external name %s; requests fail if it has no permitted address", service, in.Spec.ExternalName)
 	}

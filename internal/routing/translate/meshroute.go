@@ -19,7 +19,7 @@ func (tr *translator) addRoutes(c route.Config) {
 	}
 	var tables *meshroute.Tables
 	c.Mesh = &route.Mesh{
-		Services: meshroute.NewServices(s, tr.entries, tr.namespaces.Managed),
+		Services: meshroute.NewServices(s, tr.entries, tr.clusters, tr.namespaces.Managed),
 		Serve: func(c *incremental.Node, port key.Service, k object.Key, rules meshroute.Contribution) {
 			tables.Routes.Put(c, port, k, rules)
 		},

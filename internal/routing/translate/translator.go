@@ -27,6 +27,7 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/backendtls"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/credential"
@@ -59,6 +60,7 @@ type Config struct {
 	Exposure         gateway.Exposure
 	GatewayServices  bool // a Service supplies each Gateway's bound ports and addresses
 	Standalone       bool // the shared proxies serve every Gateway, without Services
+	Guard            backend.Guard
 	System           meshconfig.System
 	Collector        rtds.Collector
 	// SharedMemory is the quota of each namespace on a shared proxy, in bytes. Zero means no quota.
@@ -175,7 +177,7 @@ func (tr *translator) addCollections() {
 		peers.SharedProxy = mesh.AccountIdentity(tr.config.TrustDomain, tr.config.ReleaseNamespace, infra.SharedProxyAccount)
 	}
 	tr.clusters = cluster.New(s, cluster.Config{
-		Entries: tr.entries, Credentials: tr.credentials, Policies: tr.backendTLS, SharedWorkers: tr.config.SharedWorkers, Mesh: peers,
+		Entries: tr.entries, Credentials: tr.credentials, Policies: tr.backendTLS, SharedWorkers: tr.config.SharedWorkers, Guard: tr.config.Guard, Mesh: peers,
 		Settings: func(c *incremental.Node, n key.Name) gateway.Backends { return tr.gateway.Get(c, n).Backends },
 		Tuning: func(c *incremental.Node, k object.Key) envoy.Tuning {
 			return tr.config.RoutePolicyKinds.Tuning(tr.entries, c, k)

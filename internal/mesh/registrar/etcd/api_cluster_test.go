@@ -43,7 +43,8 @@ type event struct {
 func kindOf(resource string) metav1.TypeMeta {
 	return map[string]metav1.TypeMeta{
 		"pods": {APIVersion: "v1", Kind: "Pod"}, "services": {APIVersion: "v1", Kind: "Service"}, "nodes": {APIVersion: "v1", Kind: "Node"},
-		"endpointslices": {APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSlice"},
+		"endpointslices":  {APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSlice"},
+		"referencegrants": {APIVersion: "gateway.networking.k8s.io/v1beta1", Kind: "ReferenceGrant"},
 	}[resource]
 }
 

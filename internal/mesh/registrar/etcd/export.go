@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/routing/backend"
 )
 
 // The keys of a cluster are below clusterPrefix.
@@ -95,10 +96,13 @@ func checkExport(name string, export *meshv1.Export, trustDomain string) error {
 // checkEndpoint requires a routable address in canonical form, and an identity that starts with accounts.
 func checkEndpoint(e *meshv1.ExportedEndpoint, accounts string) error {
 	ip, err := netip.ParseAddr(e.GetIp())
+	refused := backend.GuardKubernetes.Check(ip)
 	account, ours := strings.CutPrefix(e.GetIdentity(), accounts)
 	switch {
 	case err != nil || !ip.IsGlobalUnicast() || ip.Unmap().WithZone("").String() != e.GetIp():
 		return fmt.Errorf("ip: %.64q is not a routable unicast address", e.GetIp())
+	case refused != nil:
+		return fmt.Errorf("ip: %s: %w", ip, refused)
 	case validation.IsValidPortNum(int(e.GetPort())) != nil:
 		return fmt.Errorf("port: %d is not between 1 and 65535", e.GetPort())
 	case validation.IsValidPortNum(int(e.GetTargetPort())) != nil:

@@ -46,6 +46,7 @@ func TestInvalidExportsAreRejected(t *testing.T) {
 		"too many endpoints": {exportOf(slices.Repeat([]*meshv1.ExportedEndpoint{endpoint("10.0.0.1")}, maxEndpoints+1)...), "endpoints over all ports"},
 		"loopback":           {exportOf(endpoint("127.0.0.1")), "endpoints[0].ip"},
 		"link-local":         {exportOf(endpoint("169.254.0.1")), "endpoints[0].ip"},
+		"cloud metadata":     {exportOf(endpoint("100.100.100.200")), "endpoints[0].ip"},
 		"mapped address":     {exportOf(endpoint("::ffff:10.0.0.1")), "endpoints[0].ip"},
 		"zone":               {exportOf(endpoint("2001:db8::1%eth0")), "endpoints[0].ip"},
 		"hostname":           {exportOf(endpoint(strings.Repeat("example.", 999))), "endpoints[0].ip"},

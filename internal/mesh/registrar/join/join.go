@@ -1,7 +1,7 @@
-// Package join computes the records of the Registry scope from Services, EndpointSlices, Pods and Nodes: one
-// Service record per Service, one Peer record per address of an enrolled pod, and one Topology record per
-// node that has a zone. It does no I/O. A change recomputes only the records that it affects, and the same
-// objects produce the same bytes in any order.
+// Package join computes the records of the Registry scope from Services, EndpointSlices, Pods, Nodes and
+// ReferenceGrants: one Service record per Service, one Peer record per address of an enrolled pod, and one
+// Topology record per node that has a zone. It does no I/O. A change recomputes only the records that it
+// affects, and the same objects produce the same bytes in any order.
 package join
 
 import (
@@ -13,6 +13,7 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/backend/podindex"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -77,7 +78,7 @@ func (j *Join) Apply(changes []object.Change) resource.Delta {
 }
 
 func (j *Join) publishPeer(c *incremental.Node, ip netip.Addr) none {
-	if pod := j.pods.Owner(c, ip); pod.Identity != "" {
+	if pod := j.pods.Owner(c, ip); pod.Identity != "" && backend.GuardKubernetes.Check(ip) == nil { // a pod's status can claim any address
 		j.publish(c, ip.String(), &meshv1.Peer{
 			Ip: ip.String(), Uid: string(pod.UID), Namespace: pod.Namespace, Name: pod.Name.Name,
 			Identity: pod.Identity, Node: pod.Node, Cluster: j.config.ClusterName,

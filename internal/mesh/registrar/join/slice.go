@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/backend/podindex"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -32,7 +33,7 @@ type endpoint struct {
 // indexSlice matches the endpoints of an EndpointSlice to their pods, and indexes it by its Service.
 func (j *Join) indexSlice(c *incremental.Node, n key.Name) none {
 	o, exists := store.Get[*discoveryv1.EndpointSlice](j.entries, c, n.Object(object.EndpointSlice))
-	if !exists || o.Labels[discoveryv1.LabelServiceName] == "" || o.AddressType == discoveryv1.AddressTypeFQDN {
+	if !exists || o.Labels[discoveryv1.LabelServiceName] == "" {
 		return none{}
 	}
 	s := slice{Ports: map[string]uint32{}}
@@ -43,7 +44,7 @@ func (j *Join) indexSlice(c *incremental.Node, n key.Name) none {
 		}
 	}
 	for i := range o.Endpoints {
-		if e, ok := j.readEndpoint(c, n.Namespace, &o.Endpoints[i]); ok {
+		if e, ok := j.readEndpoint(c, o, &o.Endpoints[i]); ok {
 			s.Endpoints = append(s.Endpoints, e)
 		}
 	}
@@ -53,15 +54,18 @@ func (j *Join) indexSlice(c *incremental.Node, n key.Name) none {
 
 // readEndpoint returns false for an endpoint that must be omitted. Like kube-proxy, it uses only the
 // first address. Unset conditions default to ready, serving and not terminating.
-func (j *Join) readEndpoint(c *incremental.Node, namespace string, o *discoveryv1.Endpoint) (endpoint, bool) {
+func (j *Join) readEndpoint(c *incremental.Node, from *discoveryv1.EndpointSlice, o *discoveryv1.Endpoint) (endpoint, bool) {
 	if len(o.Addresses) == 0 {
 		return endpoint{}, false
 	}
-	ip, ok := podindex.ParseAddress(o.Addresses[0])
-	if !ok {
+	ip, err := backend.GuardKubernetes.Endpoint(from.AddressType, o.Addresses[0])
+	if err != nil {
 		return endpoint{}, false
 	}
-	pod, ok := j.pods.Match(c, namespace, o.TargetRef, ip)
+	pod, ok := j.pods.Match(c, from.Namespace, o.TargetRef, ip)
+	if !ok || pod.Identity != "" && !j.pods.Granted(c, from.Namespace, pod) {
+		return endpoint{}, false
+	}
 	e := endpoint{
 		IP: ip, Pod: pod,
 		Ready: ptr.Deref(o.Conditions.Ready, true), Serving: ptr.Deref(o.Conditions.Serving, true), Terminating: ptr.Deref(o.Conditions.Terminating, false),
@@ -75,5 +79,5 @@ func (j *Join) readEndpoint(c *incremental.Node, namespace string, o *discoveryv
 			e.ForNodes = append(e.ForNodes, node.Name)
 		}
 	}
-	return e, ok
+	return e, true
 }

@@ -1,5 +1,6 @@
-// Package kube is the registrar's backend for the local cluster. It watches Services, EndpointSlices and
-// Pods, and passes their changes through a join to produce the records of the Registry scope.
+// Package kube is the registrar's backend for the local cluster. It watches Services, EndpointSlices,
+// Pods, Nodes and ReferenceGrants, and passes their changes through a join to produce the records of the
+// Registry scope.
 package kube
 
 import (
@@ -19,6 +20,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
+	gatewayv1beta1 "sigs.k8s.io/gateway-api/apis/v1beta1"
 
 	"aether.io/aether/internal/mesh/registrar/join"
 	"aether.io/aether/internal/model/object"
@@ -72,11 +74,16 @@ func New(cfg Config) (*Backend, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kubernetes backend: %w", err)
 	}
+	grants, err := newGrantClient(config)
+	if err != nil {
+		return nil, fmt.Errorf("kubernetes backend: %w", err)
+	}
 	b := &Backend{cfg: cfg, client: client, queue: newQueue()}
 	for _, namespace := range cfg.Namespaces {
 		b.addWatch(object.Pod, namespace, client.CoreV1().RESTClient(), "pods", &corev1.Pod{})
 		b.addWatch(object.Service, namespace, client.CoreV1().RESTClient(), "services", &corev1.Service{})
 		b.addWatch(object.EndpointSlice, namespace, client.DiscoveryV1().RESTClient(), "endpointslices", &discoveryv1.EndpointSlice{})
+		b.addWatch(object.ReferenceGrant, namespace, grants, "referencegrants", &gatewayv1beta1.ReferenceGrant{})
 	}
 	b.addWatch(object.Node, metav1.NamespaceAll, client.CoreV1().RESTClient(), "nodes", &corev1.Node{})
 	if b.metrics, err = newMetrics(cfg.Registerer, b.watches); err != nil {

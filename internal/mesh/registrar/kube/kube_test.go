@@ -49,6 +49,8 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		"pods": {APIVersion: "v1", Kind: "PodList"}, "services": {APIVersion: "v1", Kind: "ServiceList"},
 		"nodes":          {APIVersion: "v1", Kind: "NodeList"},
 		"endpointslices": {APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSliceList"},
+
+		"referencegrants": {APIVersion: "gateway.networking.k8s.io/v1beta1", Kind: "ReferenceGrantList"},
 	}[path.Base(r.URL.Path)]
 	switch {
 	case kind.Kind == "":

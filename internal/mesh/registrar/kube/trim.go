@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	gatewayv1beta1 "sigs.k8s.io/gateway-api/apis/v1beta1"
 
 	"aether.io/aether/internal/model/mesh"
 )
@@ -22,6 +23,8 @@ func trim(o any) {
 		service := o.Labels[discoveryv1.LabelServiceName]
 		o.ObjectMeta = trimMeta(&o.ObjectMeta)
 		o.Labels = map[string]string{discoveryv1.LabelServiceName: service}
+	case *gatewayv1beta1.ReferenceGrant:
+		o.ObjectMeta = trimMeta(&o.ObjectMeta)
 	case *corev1.Node:
 		zone := o.Labels[corev1.LabelTopologyZone]
 		*o = corev1.Node{ObjectMeta: trimMeta(&o.ObjectMeta)}

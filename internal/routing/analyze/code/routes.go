@@ -120,6 +120,12 @@ func routes() []Code {
 			From:    []Condition{{route, "config.aether.io/Endpoints", ""}},
 		},
 		{
+			ID: "AET2110", Severity: Warning, Title: "some endpoints of a backend are dropped",
+			Meaning: "Proxies dial only unicast IP addresses. On Kubernetes, they ignore EndpointSlices of type FQDN, and loopback, link-local and cloud metadata addresses. The other endpoints get the traffic.",
+			Fix:     "Remove the address from the EndpointSlice. For a hostname, use a Service of type ExternalName.",
+			From:    []Condition{{route, "config.aether.io/Endpoints", "EndpointsDropped"}},
+		},
+		{
 			ID: NoWeight, Severity: Warning, Title: "all backends of a rule have weight 0",
 			Meaning: "Requests that match the rule get 500 (UNAVAILABLE for a GRPCRoute).",
 			Fix:     "Give at least one backend a weight above 0, or remove the rule.",

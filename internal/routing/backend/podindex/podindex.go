@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"aether.io/aether/internal/model/mesh"
@@ -126,6 +127,12 @@ func (x *Index) Match(c *incremental.Node, namespace string, ref *corev1.ObjectR
 		return Pod{}, false
 	}
 	return named.Pod, true
+}
+
+// Granted reports whether clients of an EndpointSlice in the given namespace may present an identity to a
+// pod that [Index.Match] returned. A pod of another namespace needs a ReferenceGrant there.
+func (x *Index) Granted(c *incremental.Node, namespace string, pod Pod) bool {
+	return pod == Pod{} || x.entries.GrantedToGroup(c, discoveryv1.GroupName, object.EndpointSlice, namespace, object.Pod, pod.Name)
 }
 
 // ParseAddress parses the address of a pod or an endpoint. It rejects hostnames, whose resolution the
