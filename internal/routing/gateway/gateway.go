@@ -60,7 +60,7 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 		Certificates: map[string][]gatewayv1.SecretObjectReference{},
 	}
 	if invalid != "" {
-		p, g.UsesLastGood = exposure.lastGood()
+		p, g.UsesLastGood = p.orLastGood(exposure)
 	}
 	g.place(gw, p, exposure)
 	if from, selector := allowedSets(gw); from == gatewayv1.NamespacesFromSelector {

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"encoding/json"
-	"slices"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/routing/infra"
@@ -12,6 +11,8 @@ import (
 type Parameters struct {
 	spec   configv1.GatewayParametersSpec
 	drains bool // drainSeconds is set explicitly
+	// noExternalNames means that the class sets allowExternalNames to false.
+	noExternalNames bool
 }
 
 // ReadParameters returns the parameters in o.
@@ -21,7 +22,11 @@ func ReadParameters(o *configv1.GatewayParameters) Parameters {
 
 // Or fills unset fields from the class's parameters, then from the defaults.
 func (p Parameters) Or(class Parameters) Parameters {
-	return Parameters{*configv1.EffectiveGatewayParameters(&class.spec, &p.spec), p.drains || class.drains}
+	b := class.spec.Backends
+	return Parameters{
+		spec: *configv1.EffectiveGatewayParameters(&class.spec, &p.spec), drains: p.drains || class.drains,
+		noExternalNames: b != nil && b.AllowExternalNames != nil && !*b.AllowExternalNames,
+	}
 }
 
 // Dedicated reports whether the parameters select dedicated proxies.
@@ -39,22 +44,32 @@ func (p Parameters) encode() string {
 	return string(text)
 }
 
-// lastGood returns the last known good parameters, preferring those on the active Service.
+// lastGood returns the last known good parameters. The Gateway's owner can edit its dedicated Service, so
+// the parameters stored there never apply to the shared proxies.
 func (s Exposure) lastGood() (p Parameters, known bool) {
-	list := []infra.State{s.Shared, s.Dedicated}
-	if s.Shared.Superseded {
-		slices.Reverse(list)
+	if p, known = decodeParameters(s.Shared); known || s.Shared.Exists {
+		return p, known
 	}
-	for _, state := range list {
-		if state.Parameters == "" {
-			continue
-		}
-		if err := json.Unmarshal([]byte(state.Parameters), &p.spec); err == nil {
-			return p, true
-		}
-		p = Parameters{}
+	if p, known = decodeParameters(s.Dedicated); known {
+		p.spec.Mode = new(configv1.GatewayModeDedicated)
 	}
-	return p, false
+	return p, known
+}
+
+func decodeParameters(from infra.State) (p Parameters, known bool) {
+	if json.Unmarshal([]byte(from.Parameters), &p.spec) != nil {
+		return Parameters{}, false
+	}
+	return p, true
+}
+
+// orLastGood replaces unusable parameters. The current class can still forbid external names.
+func (p Parameters) orLastGood(s Exposure) (Parameters, bool) {
+	stored, known := s.lastGood()
+	if p.noExternalNames && stored.spec.Backends != nil {
+		stored.spec.Backends.AllowExternalNames = new(false)
+	}
+	return stored, known
 }
 
 // HasLastGood reports whether last known good parameters exist, which shows that this controller has served
