@@ -2,6 +2,7 @@ package translate
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -67,6 +68,8 @@ type resolvedGateway struct {
 	gateway.Gateway
 	Quarantined bool
 	AllowsSets  bool
+	// HasSharedService means that the Service for the shared proxies exists and belongs to this Gateway.
+	HasSharedService bool
 }
 
 func (g resolvedGateway) servable() bool {
@@ -130,7 +133,7 @@ func (tr *translator) computeCandidate(c *incremental.Node, n key.Name) resolved
 		sets = gateway.Attached(o, tr.sets.All(c, n), func(namespace string) labels.Set { return tr.entries.NamespaceLabels(c, namespace) })
 	}
 	out := resolvedGateway{Gateway: gateway.Read(o, sets, parameters, invalid, site), Quarantined: e.Quarantined, AllowsSets: gateway.AllowsAnySet(o)}
-	out.OwnParameters = ownParameters
+	out.OwnParameters, out.HasSharedService = ownParameters, site.Shared.Exists
 	if out.servable() && !site.Standalone { // a class's entries are not checked: they may be meant for other Gateways
 		out.Ineffective = own.UnusedNodePort(out.Sections)
 	}
@@ -141,6 +144,10 @@ func (tr *translator) computeCandidate(c *incremental.Node, n key.Name) resolved
 // computeGateway applies the quota to a Gateway, and claims its ports, Service names and ServiceAccount name.
 func (tr *translator) computeGateway(c *incremental.Node, n key.Name) resolvedGateway {
 	out := tr.applyQuota(c, tr.candidate.Get(c, n))
+	if out.HasSharedService {
+		// Gateways of two namespaces can have one Service name. The Service's owner keeps it, even while invalid.
+		tr.claims.Put(c, claim{service: tr.service(n, out.Infrastructure.Class, scope.SharedPool())}, n, math.MinInt64+max(out.Created, 0))
+	}
 	if !out.servable() {
 		return out
 	}
@@ -156,7 +163,9 @@ func (tr *translator) computeGateway(c *incremental.Node, n key.Name) resolvedGa
 	}
 	if tr.config.GatewayServices {
 		for _, s := range out.scopes() {
-			tr.claims.Put(c, claim{service: tr.service(n, out.Infrastructure.Class, s)}, n, out.Created)
+			if !s.IsSharedPool() || !out.HasSharedService {
+				tr.claims.Put(c, claim{service: tr.service(n, out.Infrastructure.Class, s)}, n, out.Created)
+			}
 		}
 	}
 	return out
@@ -196,15 +205,15 @@ func (tr *translator) exposure(c *incremental.Node, n key.Name, class string) ga
 	}
 }
 
-// publishInfrastructure publishes a Gateway's desired infrastructure. The result must not depend on the
-// infrastructure that exists, or provisioning would form a feedback loop.
+// publishInfrastructure publishes a Gateway's desired infrastructure. Apart from the owner of a contested
+// name, the result must not depend on the infrastructure that exists, or provisioning would form a feedback loop.
 func (tr *translator) publishInfrastructure(c *incremental.Node, n key.Name) none {
 	gw := tr.gateway.Get(c, n)
 	if !(tr.config.GatewayServices || tr.config.Standalone) || !gw.Managed {
 		return none{}
 	}
 	f := gw.Infrastructure
-	if gw.keepsInfrastructure() || !tr.nameConflict(c, n, gw).IsZero() {
+	if gw.keepsInfrastructure() || tr.config.GatewayServices && !gw.servable() || !tr.nameConflict(c, n, gw).IsZero() {
 		f = infra.Spec{Gateway: f.Gateway, Class: f.Class, UID: f.UID, Keep: true}
 	}
 	tr.infrastructure.Put(c, n, f)
@@ -219,7 +228,7 @@ type claim struct {
 	service key.Name
 }
 
-// nameConflict returns a problem if an older Gateway owns this Gateway's ServiceAccount or Service name.
+// nameConflict returns a problem if another Gateway owns this Gateway's ServiceAccount or Service name.
 func (tr *translator) nameConflict(c *incremental.Node, n key.Name, gw resolvedGateway) condition.Problem {
 	if !gw.DesiredScope.IsSharedPool() && gw.ServiceAccount != (key.Name{}) {
 		if owner := tr.owner.Get(c, claim{account: gw.ServiceAccount}); owner != n {
@@ -229,7 +238,7 @@ func (tr *translator) nameConflict(c *incremental.Node, n key.Name, gw resolvedG
 	if tr.config.GatewayServices && !gw.DesiredScope.IsZero() {
 		at := tr.service(n, gw.Infrastructure.Class, gw.DesiredScope)
 		if owner := tr.owner.Get(c, claim{service: at}); owner != n {
-			return condition.Problemf(gatewayv1.GatewayReasonInvalid, "the Service name %s is already used by the older Gateway %s; rename this Gateway", at, owner).At("metadata.name")
+			return condition.Problemf(gatewayv1.GatewayReasonInvalid, "the Service name %s is already used by Gateway %s; rename this Gateway", at, owner).At("metadata.name")
 		}
 	}
 	return condition.Problem{}

@@ -76,7 +76,7 @@ func gateways() []Code {
 		},
 		{
 			ID: "AET1105", Severity: Error, Title: "a name generated for a Gateway is too long or already in use",
-			Meaning: "The name of the Gateway's Service, or of the ServiceAccount for its dedicated proxies, is too long or belongs to an older Gateway. The Gateway is not served.",
+			Meaning: "The name of the Gateway's Service, or of the ServiceAccount for its dedicated proxies, is too long or belongs to another Gateway. The Gateway is not served.",
 			Fix:     "Give the Gateway a different or shorter name.",
 			From:    []Condition{{object.Gateway, programmed, string(gatewayv1.GatewayReasonInvalid)}},
 			Scope:   Dedicated,
