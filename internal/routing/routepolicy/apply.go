@@ -47,16 +47,23 @@ type Rules struct {
 	Footprint int64
 }
 
-// Reach reports whether a policy targets a route, its parent or that parent's Gateway, or one of their sections.
-// If none does, [Policies.Apply] would change nothing.
+// Reach reports whether a policy targets a route, its parent or that parent's Gateway, or one of their sections,
+// or whether one of their namespaces is terminating. Otherwise [Policies.Apply] would change nothing.
 func (p *Policies) Reach(c *incremental.Node, route object.Key, parent key.Parent, gateway key.Name) bool {
-	return p.targetRoute(c, route) || p.targetParent.Get(c, parent.Object(parent.Kind)) || p.targetParent.Get(c, gateway.Object(object.Gateway))
+	return p.namespace.Get(c, route.Namespace).Terminating || p.targetRoute(c, route) ||
+		p.targetParent.Get(c, parent.Object(parent.Kind)) || p.targetParent.Get(c, gateway.Object(object.Gateway))
 }
 
 // targetRoute reports whether a policy targets a route or one of its rules. It adds nothing to the graph for
 // the routes of a namespace without policies.
 func (p *Policies) targetRoute(c *incremental.Node, route object.Key) bool {
-	return p.present.Get(c, route.Namespace) && p.byTarget.Len(c, route) > 0
+	return p.namespace.Get(c, route.Namespace).HasPolicies && p.byTarget.Len(c, route) > 0
+}
+
+// terminating reports whether a namespace that can hold the policies of a site is being deleted. Kubernetes
+// may then delete an AuthPolicy before the route that it protects.
+func (p *Policies) terminating(c *incremental.Node, at Site) bool {
+	return slices.ContainsFunc(at.Targets(""), func(t policy.Target) bool { return p.namespace.Get(c, t.Object.Namespace).Terminating })
 }
 
 // effective is the policy of one kind that applies to a rule.
@@ -98,9 +105,13 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 	for _, s := range set.Backends {
 		a.clusters[s.Cluster()] = s
 	}
-	byRule := map[string][]effective{}
+	byRule, terminating := map[string][]effective{}, p.terminating(c, at)
 	for i := range a.Matches {
 		m := &a.Matches[i]
+		if terminating {
+			m.Filters, m.Backends = route.Filters{}, nil
+			continue
+		}
 		rule := set.Section(m.Rule)
 		if _, known := byRule[rule]; !known {
 			byRule[rule] = p.effective(c, at, rule)

@@ -45,14 +45,16 @@ type Policies struct {
 
 	byNamespace incremental.Group[string, object.Key, none]
 	byTarget    incremental.Group[object.Key, object.Key, none] // the policies that target an object or its sections
-	// present and targetParent report whether a key of those groups has a policy. Many routes read them, and
-	// are not recomputed for each further policy.
-	present      *incremental.Collection[string, bool]
+	// namespace and targetParent report whether a key of those groups has a policy, or is being deleted with its
+	// namespace. Many routes read them, and are not recomputed for each further policy.
+	namespace    *incremental.Collection[string, namespaceState]
 	targetParent *incremental.Collection[object.Key, bool]
 	compiled     *incremental.Collection[usage, compiled]
 }
 
 type none = struct{}
+
+type namespaceState struct{ HasPolicies, Terminating bool }
 
 // usage is a policy on one Gateway.
 type usage struct {
@@ -74,8 +76,12 @@ func New(s *incremental.Graph, c Config) *Policies {
 		c.Entries.RootByKey(k.Kind, attached)
 		p.indexes[k.Kind] = policy.NewIndex(s)
 	}
-	p.present = incremental.NewCollection(s, func(c *incremental.Node, namespace string) bool { return p.byNamespace.Len(c, namespace) > 0 })
-	p.targetParent = incremental.NewCollection(s, func(c *incremental.Node, k object.Key) bool { return p.byTarget.Len(c, k) > 0 })
+	p.namespace = incremental.NewCollection(s, func(c *incremental.Node, name string) namespaceState {
+		return namespaceState{HasPolicies: p.byNamespace.Len(c, name) > 0, Terminating: p.config.Entries.Terminating(c, name)}
+	})
+	p.targetParent = incremental.NewCollection(s, func(c *incremental.Node, k object.Key) bool {
+		return p.byTarget.Len(c, k) > 0 || p.namespace.Get(c, k.Namespace).Terminating
+	})
 	p.compiled = incremental.NewCollection(s, p.compile)
 	return p
 }

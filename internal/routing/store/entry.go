@@ -102,6 +102,12 @@ func (e *Entries) Rejection(c *incremental.Node, k object.Key) string {
 	return entry.Rejection
 }
 
+// Terminating reports whether a namespace is being deleted.
+func (e *Entries) Terminating(c *incremental.Node, namespace string) bool {
+	o, exists := Get[*corev1.Namespace](e, c, object.Key{Kind: object.Namespace, Name: namespace})
+	return exists && o.DeletionTimestamp != nil
+}
+
 // NamespaceLabels returns the labels of a namespace. Without a Namespace object, it returns the
 // label that Kubernetes sets on every namespace.
 func (e *Entries) NamespaceLabels(c *incremental.Node, namespace string) labels.Set {
