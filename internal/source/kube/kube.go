@@ -23,6 +23,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/crd"
@@ -50,6 +51,8 @@ type Config struct {
 	// Epochs stores the watermark epoch. If nil, the epoch is 0 and etcd restores are not detected.
 	Epochs EpochStore
 	Stale  time.Duration // defaults to DefaultStale
+	// AuthPolicyRecord, if set, remembers that AuthPolicies were in use. The source then does not sync without their CRD.
+	AuthPolicyRecord EpochStore
 	// Withheld optionally names the CA Secret. Its data is discarded, so that a reference to it cannot
 	// send the CA key to a proxy.
 	Withheld types.NamespacedName
@@ -78,6 +81,7 @@ type Source struct {
 	epochs   EpochStore
 	seen     func(object.Key, object.Object)
 	lastGood *lastGood
+	guard    *policyGuard // may be nil
 	stale    time.Duration
 	log      *slog.Logger
 	now      func() time.Time
@@ -122,9 +126,14 @@ func New(c Config) (*Source, error) {
 			return nil, fmt.Errorf("register source metrics: %w", err)
 		}
 	}
+	var guard *policyGuard
+	if c.AuthPolicyRecord != nil {
+		guard = &policyGuard{store: c.AuthPolicyRecord, used: run.NewSignal()}
+		c.OnObject = guard.observing(c.OnObject)
+	}
 	return &Source{
 		config: c.Client, scheme: scheme, kinds: restrict(all, c.Namespaces, c.Class), batcher: in, epochs: c.Epochs, seen: c.OnObject,
-		lastGood: &lastGood{store: c.LastGood}, stale: c.Stale, log: c.Log, now: c.Now,
+		lastGood: &lastGood{store: c.LastGood}, guard: guard, stale: c.Stale, log: c.Log, now: c.Now,
 	}, nil
 }
 
@@ -164,6 +173,9 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 	if s.epochs != nil {
 		s.batcher.invalidateEpoch()
 		running.Go(func() { s.runEpochSync(ctx) })
+	}
+	if s.guard != nil {
+		running.Go(func() { s.recordPolicyUse(ctx) })
 	}
 	failed := make(chan error, 1) // the CRD watch stops early only if its client cannot be created
 	running.Go(func() { failed <- s.watchCRDs(ctx, d) })
