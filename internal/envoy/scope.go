@@ -102,6 +102,7 @@ func (s Scope) Resource() (*resource.Resource, error) {
 		Name:                     s.name(),
 		IgnorePortInHostMatching: true,
 		RequestHeadersToRemove:   []string{hcm.ScopeHeader, hcm.PolicyHeader, hcm.ClientAddressHeader, hcm.ForceTraceHeader},
+		ResponseHeadersToRemove:  []string{hcm.FailHealthHeader},
 		// A cluster may arrive after its route or be omitted as invalid. That should cause 503s on the
 		// one route, not a rejection of the whole scope.
 		ValidateClusters:     wrapperspb.Bool(false),

@@ -38,6 +38,11 @@ const (
 	meshWindow  = 256 << 10 // flow control window of all other streams, in bytes
 	meshStreams = 1 << 16   // per connection; the application's own limit applies first
 
+	// unreachableHop is a position beyond the end of every X-Forwarded-For. Envoy then uses the connection's address,
+	// and leaves that header unchanged. With 0, a client could claim an internal address there, and Envoy would obey
+	// its control headers instead of removing them (ADR 0069).
+	unreachableHop = 1 << 20
+
 	forwardedProto = "x-forwarded-proto"
 	// anyUpgrade stands in for the client's protocol while Envoy checks that the upgrade is allowed,
 	// because the list of allowed protocols has no wildcard.
@@ -58,6 +63,7 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 	return &hcmv3.HttpConnectionManager{
 		StatPrefix:                   statPrefix,
 		InternalAddressConfig:        noInternalAddresses(),
+		XffNumTrustedHops:            unreachableHop,
 		GenerateRequestId:            wrapperspb.Bool(false),
 		RequestIdExtension:           ignoreRequestID(p),
 		PathWithEscapedSlashesAction: hcmv3.HttpConnectionManager_KEEP_UNCHANGED,
@@ -129,6 +135,9 @@ func (p Pod) earlyMutations() []*mutationv3.HeaderMutation {
 		list = append(list, remove(savedPrefix+name), set(savedPrefix+name, "%REQ("+name+")%", add))
 	}
 	list = append(list, set("upgrade", anyUpgrade, corev3.HeaderValueOption_OVERWRITE_IF_EXISTS))
+	if p.Collector {
+		list = append(list, remove(spanNameHeader))
+	}
 	switch {
 	case p.Inbound:
 		return append(list, removeClientCert(), set(ScopeHeader, p.Scope, overwrite))

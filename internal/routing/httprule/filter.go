@@ -57,13 +57,13 @@ func (o *filters) add(f *gatewayv1.HTTPRouteFilter, path string, refs *reference
 	case f.Type == gatewayv1.HTTPRouteFilterRequestHeaderModifier && f.RequestHeaderModifier != nil:
 		change, host := compileChange(f.RequestHeaderModifier, true)
 		o.Request = change
-		refs.warnIgnored(path+".requestHeaderModifier", omitHopByHop(&o.Request, true))
+		refs.warnIgnored(path+".requestHeaderModifier", omitManaged(&o.Request, true))
 		if host != "" {
 			o.Rewrite.Host = host
 		}
 	case f.Type == gatewayv1.HTTPRouteFilterResponseHeaderModifier && f.ResponseHeaderModifier != nil:
 		o.Response, _ = compileChange(f.ResponseHeaderModifier, false)
-		refs.warnIgnored(path+".responseHeaderModifier", omitHopByHop(&o.Response, false))
+		refs.warnIgnored(path+".responseHeaderModifier", omitManaged(&o.Response, false))
 	case f.Type == gatewayv1.HTTPRouteFilterRequestRedirect && f.RequestRedirect != nil:
 		return o.redirect(f.RequestRedirect)
 	case f.Type == gatewayv1.HTTPRouteFilterURLRewrite && f.URLRewrite != nil:

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/key"
@@ -30,10 +31,15 @@ func compileSession(in *gatewayv1.SessionPersistence, rule string, refs *referen
 	case gatewayv1.CookieBasedSessionPersistence:
 		return &route.Session{Name: name, MaxAge: lifetime}, condition.Problem{}
 	case gatewayv1.HeaderBasedSessionPersistence:
+		if name = strings.ToLower(name); hcm.ControlsRequest(name) || hcm.ControlsResponse(name) {
+			refs.warn("sessionPersistence.sessionName", condition.Problemf(ReasonFieldIgnored,
+				"the rule has no sessions, because the proxy manages the header %q; choose another name", name))
+			return nil, condition.Problem{}
+		}
 		if lifetime > 0 {
 			refs.warn(timeoutField, condition.Problemf(ReasonFieldIgnored, "sessions of type Header do not expire; remove the field, or use type Cookie"))
 		}
-		return &route.Session{Name: strings.ToLower(name), Header: true}, condition.Problem{}
+		return &route.Session{Name: name, Header: true}, condition.Problem{}
 	default:
 		return nil, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "session type %s is unknown", kind).At("sessionPersistence.type")
 	}

@@ -14,7 +14,7 @@ func effects() []Code {
 		},
 		{
 			ID: "AET2121", Severity: Warning, Title: "a filter changes a header that the proxy manages",
-			Meaning: "Headers such as Connection, Keep-Alive and Transfer-Encoding describe one connection, and the proxy sets them itself. The change is ignored, and the rest of the rule is served.",
+			Meaning: "Headers such as Connection, Keep-Alive and Transfer-Encoding describe one connection, and the proxy sets them itself. Headers such as x-envoy-max-retries would control the proxy. The change is ignored, and the rest of the rule is served.",
 			Fix:     "Remove the header from the filter. Event streams and WebSockets work without it.",
 			From:    []Condition{{object.HTTPRoute, effective, "HeaderChangeIgnored"}},
 		},
