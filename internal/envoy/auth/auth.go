@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/wire"
 )
@@ -38,17 +39,34 @@ func (p Policy) Chains() ([]stage.Chain, error) {
 	}
 	// The claims need a later stage than the token, whose filter pauses while it fetches keys.
 	var authorize []wire.Message
+	var packer wire.Packer
 	if token != nil {
-		b.add(stage.Authenticate, token.filter())
+		b.add(stage.Authenticate, append(p.tokenGuards(&packer), token.filter())...)
 		if len(token.Required) > 0 {
 			authorize = append(authorize, token.claimFilter())
 		}
 	}
 	if p.External != nil {
+		if p.External.GRPC { // only a gRPC service can add any header to a backend's response
+			authorize = append(authorize, removeResponseHeader(hcm.FailHealthHeader))
+		}
 		authorize = append(authorize, p.External.filter())
 	}
 	b.add(stage.Authorize, authorize...)
-	return b.chains, b.err
+	return b.chains, errors.Join(b.err, packer.Err())
+}
+
+// tokenGuards returns the filters that run before the token is verified. The policy must have Token or Login.
+func (p Policy) tokenGuards(packer *wire.Packer) []wire.Message {
+	switch {
+	case p.Login != nil:
+		return []wire.Message{p.Login.restartFilter()}
+	case p.Token.Cookie != "":
+		return []wire.Message{singleCookie(packer, p.Token.Cookie)}
+	case p.Token.Header == "":
+		return []wire.Message{singleBearer(packer)}
+	}
+	return nil // the whole value of the header is verified
 }
 
 // addressFilters returns the filters that run before any credential is read.

@@ -46,8 +46,10 @@ func (e External) filter() *extauthzv3.ExtAuthz {
 	if e.GRPC {
 		config.MetadataContextNamespaces = []string{claimsNamespace}
 		config.Services = &extauthzv3.ExtAuthz_GrpcService{GrpcService: &corev3.GrpcService{
-			TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: e.Cluster, Authority: e.Authority}},
-			Timeout:         durationpb.New(e.Timeout),
+			TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{
+				ClusterName: e.Cluster, Authority: e.Authority, MaxReceiveMessageLength: wrapperspb.UInt32(wire.MaxCallResponse),
+			}},
+			Timeout: durationpb.New(e.Timeout),
 		}}
 		return config
 	}

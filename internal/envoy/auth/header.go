@@ -24,6 +24,12 @@ func removeHeaders(names []string) *headersv3.HeaderMutation {
 	return &headersv3.HeaderMutation{Mutations: &headersv3.Mutations{RequestMutations: remove, RequestTrailersMutations: remove}}
 }
 
+// removeResponseHeader removes a header that a later filter adds to responses.
+func removeResponseHeader(name string) *headersv3.HeaderMutation {
+	remove := []*mutationv3.HeaderMutation{{Action: &mutationv3.HeaderMutation_Remove{Remove: name}}}
+	return &headersv3.HeaderMutation{Mutations: &headersv3.Mutations{ResponseMutations: remove}}
+}
+
 // alternatives returns a regex that matches exactly the given names.
 func alternatives(names []string) string {
 	quoted := make([]string, len(names))

@@ -12,6 +12,7 @@ import (
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -38,7 +39,7 @@ type Login struct {
 
 const (
 	// idTokenHeader carries the ID token between the two filters. Backends do not receive it.
-	idTokenHeader = "x-aether-id-token" //nolint:gosec // not a credential
+	idTokenHeader = hcm.IDTokenHeader
 
 	// sessionLifetime applies if the provider does not say when an access token expires.
 	sessionLifetime = time.Hour
@@ -89,11 +90,14 @@ func (l Login) filter() *oauth2v3.OAuth2 {
 	return &oauth2v3.OAuth2{Config: config}
 }
 
-// cookieNames returns names that differ between policies, so that two policies on one host do not
-// overwrite each other's sessions.
-func (l Login) cookieNames() *oauth2v3.OAuth2Credentials_CookieNames {
+// cookiePrefix differs between policies, so that two policies on one host do not overwrite each other's sessions.
+func (l Login) cookiePrefix() string {
 	sum := sha256.Sum256([]byte(l.CookieSecret))
-	name := func(purpose string) string { return "aether-" + hex.EncodeToString(sum[:4]) + "-" + purpose }
+	return "aether-" + hex.EncodeToString(sum[:4]) + "-"
+}
+
+func (l Login) cookieNames() *oauth2v3.OAuth2Credentials_CookieNames {
+	name := func(purpose string) string { return l.cookiePrefix() + purpose }
 	return &oauth2v3.OAuth2Credentials_CookieNames{
 		BearerToken: name("access"), IdToken: name("id"), RefreshToken: name("refresh"),
 		OauthHmac: name("hmac"), OauthExpires: name("expires"), OauthNonce: name("nonce"), CodeVerifier: name("verifier"),

@@ -228,6 +228,8 @@ func layeredRuntime() *bootstrapv3.LayeredRuntime {
 			Fields: map[string]*structpb.Value{
 				"envoy.reloadable_features.strict_chunk_parsing": structpb.NewBoolValue(true),
 				"re2.max_program_size.error_level":               structpb.NewNumberValue(check.EnvoyMaxRegexSize),
+				// Envoy buffers the whole response of a policy's server. The default is 32 MiB for each request.
+				"http.async_response_buffer_limit": structpb.NewNumberValue(wire.MaxCallResponse),
 				// Freed memory in the allocator's caches must not prolong an overload.
 				"envoy.reloadable_features.fixed_heap_use_allocated": structpb.NewBoolValue(true),
 				// A worker flushes its spans when it reaches this count or this interval.

@@ -87,6 +87,10 @@ func Text(s string) *corev3.DataSource {
 	return &corev3.DataSource{Specifier: &corev3.DataSource_InlineString{InlineString: s}}
 }
 
+// MaxCallResponse limits each response of a server that a filter calls, in bytes: an authorization service, a key
+// set or a token endpoint. Envoy holds such a response in memory, and a tenant of shared proxies chooses the server.
+const MaxCallResponse = 256 << 10
+
 // FilterState returns a filter state entry whose value is a format string. An empty factory selects the
 // one that Envoy registers for the key.
 func FilterState(key, factory, format string) *valuev3.FilterStateValue {
