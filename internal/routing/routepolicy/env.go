@@ -50,10 +50,10 @@ func (e Env) ConfigMap(name string) (*corev1.ConfigMap, bool) {
 	return store.Get[*corev1.ConfigMap](e.config.Entries, e.node, e.local(object.ConfigMap, name))
 }
 
-// Invalid reports whether the newest version of a Secret or ConfigMap failed validation. Secret and
-// ConfigMap then return its last good version, if there is one.
-func (e Env) Invalid(kind object.Kind, name string) bool {
-	return e.config.Entries.Rejection(e.node, e.local(kind, name)) != ""
+// RejectionOf returns the reason why the newest version of a Secret or ConfigMap was rejected, or "". If it is
+// set, Secret and ConfigMap return the last good version, if there is one.
+func (e Env) RejectionOf(kind object.Kind, name string) string {
+	return e.config.Entries.Rejection(e.node, e.local(kind, name))
 }
 
 func (e Env) local(kind object.Kind, name string) object.Key {

@@ -52,6 +52,9 @@ func (s *Source) fetchMissing(ctx context.Context, client rest.Interface, mirror
 // fetch reads an object that was skipped at position at. It lists by name, so that the watch's
 // selector and RBAC permissions apply.
 func (m *mirror) fetch(ctx context.Context, client rest.Interface, k object.Key, at uint64) error {
+	if !m.batcher.retention.stillWanted(k, at) { // an earlier fetch may have used up the namespace's quota
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	one := m.kind

@@ -18,7 +18,8 @@ type received struct {
 	key     object.Key
 	version string        // resourceVersion
 	object  object.Object // nil if retention skipped it
-	reason  string        // why the object could not be decoded, if so
+	reason  string        // why the object could not be decoded or held, if so
+	excess  int           // the version's size if it exceeds its namespace's quota; object is then a stand-in
 }
 
 // GetObjectKind implements runtime.Object.
@@ -52,9 +53,7 @@ func (m *mirror) receive(o any) (*received, error) {
 		m.kind.Trim(obj)
 	}
 	obj.GetObjectKind().SetGroupVersionKind(m.kind.Resource.GroupVersion().WithKind(string(m.kind.Name)))
-	if m.batcher.retention.admit(v.key, obj) {
-		v.object = obj
-	}
+	m.batcher.retention.admit(v, obj)
 	return v, nil
 }
 

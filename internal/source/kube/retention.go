@@ -15,10 +15,14 @@ const (
 	spareBytes = 8 << 20
 	// objectOverhead estimates the bytes that the controller needs for an object beyond its encoded size.
 	objectOverhead = 2 << 10
+	// namespaceBytes limits the memory of one namespace's referenced Secrets and ConfigMaps. About 8,000
+	// certificates fit.
+	namespaceBytes = 64 << 20
 )
 
-// retention decides which Secrets and ConfigMaps are held in memory: all referenced ones, and others
-// while they fit in spareBytes. The rest are skipped, and fetched when a reference appears (ADR 0042).
+// retention decides which Secrets and ConfigMaps are held in memory. Referenced ones are held while they fit in
+// their namespace's quota. The rest are rejected, and fetched again when they fit. Unreferenced ones are held while
+// they fit in spareBytes. The rest are skipped, and fetched when a reference appears (ADR 0042).
 // It is safe for concurrent use, and its mutex is taken after those of the mirrors and the batcher.
 type retention struct {
 	pinned func(object.Key) bool // objects that count as referenced; may be nil
@@ -30,35 +34,43 @@ type retention struct {
 	spare      map[object.Key]int          // size of each object that was admitted without a reference
 	free       int                         // the unused part of spareBytes
 	skipped    map[object.Key]uint64       // position of each object whose latest version was skipped
-	missing    map[object.Key]uint64       // the skipped objects that are referenced
+	missing    map[object.Key]uint64       // the skipped objects that are referenced, unless they are known not to fit
+	quota      namespaceQuota
 }
 
 func newRetention() *retention {
 	return &retention{
 		wake: run.NewSignal(), references: map[object.Key][]object.Key{}, referenced: map[object.Key]int{},
 		spare: map[object.Key]int{}, free: spareBytes, skipped: map[object.Key]uint64{}, missing: map[object.Key]uint64{},
+		quota: newNamespaceQuota(namespaceBytes),
 	}
 }
 
-// admit reports whether to hold this version of a trimmed object.
-func (r *retention) admit(k object.Key, o object.Object) bool {
+// admit sets v.object if this version of a trimmed object is to be held. If the version exceeds its namespace's
+// quota, admit sets a stand-in and a reason instead.
+func (r *retention) admit(v *received, o object.Object) {
+	k := v.key
 	encoded, ok := o.(interface{ Size() int })
 	if !ok || !k.Kind.IsCredential() || r.pinned != nil && r.pinned(k) {
-		return true
+		v.object = o
+		return
 	}
+	size := encoded.Size() + objectOverhead
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.referenced[k] > 0 {
+	switch growth := size - r.spare[k]; {
+	case r.referenced[k] > 0 && !r.quota.fits(k, size):
+		v.object, v.reason, v.excess = withoutContent(o), r.quota.reason(k), size
+	case r.referenced[k] > 0:
+		v.object = o
 		r.release(k)
-		return true
+		r.charge(k, size)
+	case growth <= r.free:
+		v.object = o
+		r.spare[k] += growth
+		r.free -= growth
+		r.charge(k, 0)
 	}
-	growth := encoded.Size() + objectOverhead - r.spare[k]
-	if growth > r.free {
-		return false
-	}
-	r.spare[k] += growth
-	r.free -= growth
-	return true
 }
 
 // track updates the references of a changed object.
@@ -100,6 +112,8 @@ func (r *retention) deleted(k object.Key) {
 	r.release(k)
 	delete(r.skipped, k)
 	delete(r.missing, k)
+	r.quota.setExcess(k, 0)
+	r.charge(k, 0)
 }
 
 // listed records a full list, and forgets the other objects of that watch.
@@ -107,11 +121,21 @@ func (r *retention) listed(w watchKey, list map[object.Key]*received) {
 	gone := func(k object.Key, _ uint64) bool { return w.covers(k) && list[k] == nil }
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.skipped, gone)
+	for k := range r.skipped {
+		if gone(k, 0) {
+			delete(r.skipped, k)
+			r.quota.setExcess(k, 0)
+		}
+	}
 	maps.DeleteFunc(r.missing, gone)
 	for k := range r.spare {
 		if gone(k, 0) {
 			r.release(k)
+		}
+	}
+	for k := range r.quota.sizes {
+		if gone(k, 0) {
+			r.charge(k, 0)
 		}
 	}
 	for _, v := range list {
@@ -119,7 +143,7 @@ func (r *retention) listed(w watchKey, list map[object.Key]*received) {
 	}
 }
 
-// complete reports whether every referenced object that exists is held.
+// complete reports whether every referenced object that exists is held or rejected.
 func (r *retention) complete() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -144,7 +168,8 @@ func (r *retention) stillWanted(k object.Key, at uint64) bool {
 // The callers of the following methods must hold mu.
 
 func (r *retention) record(v *received) {
-	if v.object == nil {
+	r.quota.setExcess(v.key, v.excess)
+	if v.object == nil || v.excess > 0 {
 		r.skipped[v.key] = position(v.version)
 	} else {
 		delete(r.skipped, v.key)
@@ -157,9 +182,19 @@ func (r *retention) release(k object.Key) {
 	delete(r.spare, k)
 }
 
+// charge sets the size with which an object counts toward its namespace's quota. That changes which of the
+// namespace's rejected objects fit.
+func (r *retention) charge(k object.Key, size int) {
+	if r.quota.set(k, size) {
+		for rejected := range r.quota.excess[k.Namespace] {
+			r.updateMissing(rejected)
+		}
+	}
+}
+
 func (r *retention) updateMissing(k object.Key) {
 	at, skipped := r.skipped[k]
-	if !skipped || r.referenced[k] == 0 {
+	if !skipped || r.referenced[k] == 0 || r.quota.stillExceeds(k) {
 		delete(r.missing, k)
 		return
 	}

@@ -45,9 +45,9 @@ type source struct {
 // invalid version removes.
 func (c *compiler) read(from source, parse func([]byte) error) {
 	var why string
-	switch {
-	case c.env.Invalid(from.kind, from.name):
-		why = "is invalid; aetherctl analyze shows why"
+	switch rejection := c.env.RejectionOf(from.kind, from.name); {
+	case rejection != "":
+		why = "was rejected: " + rejection
 	case !from.exists:
 		why = "does not exist"
 	case len(from.value) == 0:
