@@ -37,7 +37,7 @@ func (c *controller) setupDiscovery() (err error) {
 	}
 	c.issuer, err = bootstrap.New(bootstrap.Config{
 		Attester: c.platform.attester, Allow: allow, CA: c.ca, TrustDomain: domain, Denials: c.denials.list, Events: c.events,
-		Calls: c.cfg.Telemetry.CallSpans(trace.SpanKindServer), Log: c.cfg.Log, Registerer: c.cfg.Metrics,
+		Pods: c.platform.podAddresses, Calls: c.cfg.Telemetry.CallSpans(trace.SpanKindServer), Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 	})
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"net/netip"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -51,6 +52,8 @@ type platform struct {
 	sourceError func() error   // why the source has not synced yet
 	readiness   []healthz.Part // additional readiness checks
 	leaderParts []run.Part     // components that only the leader runs
+
+	podAddresses func() map[netip.Addr]string // namespaces of proxy, agent and registrar pods; nil in standalone mode
 
 	// Inputs of the CA rotation, set only in a cluster.
 	term           *election.Term

@@ -15,6 +15,7 @@ import (
 //
 // A request that obtains an SVID is charged to its pod, at the source rate, instead of to its source
 // and the total. The rates therefore limit failed requests, and the bursts limit concurrent ones.
+// The known pods of each namespace have a total of their own.
 type Limits struct {
 	SourceRate  rate.Limit    // requests per second per source; default 5
 	SourceBurst int           // default 20

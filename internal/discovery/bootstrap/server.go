@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -71,6 +72,10 @@ type Config struct {
 	Now         func() time.Time      // default time.Now
 	Log         *slog.Logger          // default: none
 	Registerer  prometheus.Registerer // default: no metrics
+
+	// Pods returns the namespace of each proxy, agent and registrar pod by its addresses. It selects rate limits
+	// and grants nothing. It is optional.
+	Pods func() map[netip.Addr]string
 }
 
 // Server implements the Bootstrap RPC. All other RPCs return Unimplemented.
@@ -78,7 +83,8 @@ type Server struct {
 	discoveryv1.UnimplementedDiscoveryServer
 
 	cfg   Config
-	limit *limiter
+	limit *limiter // for all clients but known pods
+	known *knownPods
 	audit *audit
 }
 
@@ -101,7 +107,8 @@ func New(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Server{cfg: cfg, limit: newLimiter(cfg.Limits), audit: a}, nil
+	known := &knownPods{list: cfg.Pods, limits: cfg.Limits, limiters: map[string]*limiter{}}
+	return &Server{cfg: cfg, limit: newLimiter(cfg.Limits), known: known, audit: a}, nil
 }
 
 // Audit returns the last 512 issuances, the last 512 rejections or failures of authenticated callers and
@@ -114,7 +121,7 @@ func (s *Server) Bootstrap(ctx context.Context, req *discoveryv1.BootstrapReques
 	defer cancel()
 	c := callOf(ctx)
 	c.handled = true
-	resp, e, err := s.exchange(ctx, c.source, req)
+	resp, e, err := s.exchange(ctx, c, req)
 	e.Time, e.Addr = s.cfg.Now(), c.addr
 	s.audit.record(ctx, c.source, e)
 	return resp, err
@@ -122,9 +129,10 @@ func (s *Server) Bootstrap(ctx context.Context, req *discoveryv1.BootstrapReques
 
 // exchange rate-limits, authenticates and then issues. This order runs the cheapest check first, and
 // reveals nothing to an unauthenticated client except that its token was rejected.
-func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, Entry, error) {
+func (s *Server) exchange(ctx context.Context, c *call, req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, Entry, error) {
 	token := svid.TokenFromString(req.GetSaToken())
-	wait, refundable := s.reserve(source, token)
+	limit, source := s.limiterOf(c)
+	wait, refundable := s.reserve(limit, source, token)
 	if wait > 0 {
 		return nil, Entry{Result: Rejected, Reason: ReasonRateLimited}, retryAfter(wait)
 	}
@@ -137,18 +145,30 @@ func (s *Server) exchange(ctx context.Context, source string, req *discoveryv1.B
 	resp, e, err := s.issue(ctx, w, req.GetCsrDer())
 	e.Pod, e.PodUID, e.Node = w.Pod.Name, w.Pod.UID, w.Pod.Node
 	if err == nil && refundable {
-		s.limit.refund(source, w.Pod.UID, s.cfg.Now())
+		limit.refund(source, w.Pod.UID, s.cfg.Now())
 	}
 	return resp, e, err
 }
 
+// limiterOf returns the limiter of a call and its source there. A known pod's source is its exact address, because
+// all pods of a node usually share an IPv6 /64.
+func (s *Server) limiterOf(c *call) (limit *limiter, source string) {
+	if from, err := netip.ParseAddrPort(c.addr); err == nil {
+		ip := from.Addr().Unmap()
+		if own := s.known.limiterOf(ip, s.cfg.Now()); own != nil {
+			return own, ip.String()
+		}
+	}
+	return s.limit, c.source
+}
+
 // reserve applies the rate limit and returns the time to wait, or 0 if the request may proceed.
 // Unrecognized tokens are limited by source, because a client could send a new one each time.
-func (s *Server) reserve(source string, token svid.Token) (wait time.Duration, refundable bool) {
+func (s *Server) reserve(limit *limiter, source string, token svid.Token) (wait time.Duration, refundable bool) {
 	if r, ok := s.cfg.Attester.(Recognizer); ok && r.Recognizes(token) {
-		return s.limit.reserveSourceOnly(fmt.Sprintf("token %x", token.Hash()), s.cfg.Now()), false
+		return limit.reserveSourceOnly(fmt.Sprintf("token %x", token.Hash()), s.cfg.Now()), false
 	}
-	return s.limit.reserve(source, s.cfg.Now()), true
+	return limit.reserve(source, s.cfg.Now()), true
 }
 
 // issue authorizes an authenticated workload and signs its SVID.
