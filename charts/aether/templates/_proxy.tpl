@@ -146,6 +146,7 @@ spec:
         - {{ . | quote }}
         {{- end }}
         - --disable-hot-restart
+        - --log-format-escaped
       env:
         {{- include "aether.podEnvironment" . | nindent 8 }}
       ports:

@@ -193,6 +193,7 @@ spec:
             - --drain-strategy
             - immediate
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             {{- include "aether.podEnvironment" . | nindent 12 }}
           ports:

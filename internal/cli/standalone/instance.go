@@ -331,6 +331,7 @@ func (in *Instance) debug() []string {
 func (in *Instance) envoy() *exec.Cmd {
 	_ = os.Remove(in.c.State.AdminSocket()) // Envoy does not replace a stale socket
 	return exec.Command(in.c.Envoy, "--config-path", in.c.State.Bootstrap(), "--log-level", "info",
+		"--log-format-escaped", // some messages quote a client's input
 		"--concurrency", "2", "--disable-hot-restart", "--file-flush-interval-msec", "200",
 		"--drain-time-s", strconv.Itoa(int(in.c.Drain.Seconds())))
 }
