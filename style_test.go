@@ -73,6 +73,25 @@ func TestSequentialPackagesStartNoGoroutines(t *testing.T) {
 	}
 }
 
+// A watch that bypasses package relist misses events after an etcd restore.
+func TestKubernetesWatchesUseRelist(t *testing.T) {
+	const home = "internal/kube/relist/"
+	watches := regexp.MustCompile(`cache\.New\w*(Reflector|Informer)\w*\(|"k8s\.io/client-go/(informers|tools/watch|\w+/\w+informer)\b|/informers/externalversions|\.Watch\(\w+, metav1\.`)
+	found := false
+	for path, text := range documents(t, ".", ".go") {
+		switch match := watches.FindString(text); {
+		case match == "" || strings.HasSuffix(path, "_test.go"):
+		case strings.HasPrefix(path, home):
+			found = true
+		case strings.HasPrefix(path, "internal/") || strings.HasPrefix(path, "cmd/"):
+			t.Errorf("%s contains %s: use a relist.Collection", path, match)
+		}
+	}
+	if !found {
+		t.Errorf("found no watch in %s: check the pattern", home)
+	}
+}
+
 // A large file is usually a binary committed by accident, and it stays in the history forever.
 func TestNothingLargeIsCommitted(t *testing.T) {
 	const most = 512 << 10 // bytes

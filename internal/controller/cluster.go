@@ -22,7 +22,6 @@ import (
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/kube/election"
 	"aether.io/aether/internal/kube/event"
-	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/object"
 	routingworkload "aether.io/aether/internal/routing/workload"
 	"aether.io/aether/internal/source"
@@ -54,7 +53,6 @@ type cluster struct {
 
 	projection *projection.Engine
 	lastGood   *lastgood.Store
-	restored   relist.Trigger
 }
 
 func (c *controller) setupCluster() error {
@@ -104,7 +102,7 @@ func (k *cluster) setupSource() error {
 		return err
 	}
 	k.platform.statusSink = leaderSink{sink, k.term}
-	k.restored = objects.Restored
+	k.platform.restored = objects.Restored
 	k.platform.sourceError = objects.CheckSynced
 	k.platform.watch = func(ctx context.Context, apply batchFunc) error {
 		return objects.Run(ctx, func(ctx context.Context, b source.Batch) error {
@@ -164,7 +162,7 @@ func (k *cluster) setupPods() (err error) {
 		}
 	}
 	pods, err := proxypod.New(proxypod.Config{
-		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces, Restored: k.restored,
+		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces, Restored: k.platform.restored,
 		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods, Agents: agents, Registrars: registrars,
 		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
 		Changed: func() { k.statuses.ProxiesChanged() },
@@ -190,7 +188,7 @@ func (k *cluster) setupStartupTaint() error {
 		return err
 	}
 	remover, err := startuptaint.New(startuptaint.Config{
-		Client: client, Key: cfg.StartupTaint, Namespace: k.cfg.ReleaseNamespace, Agents: cfg.AgentSelector, Restored: k.restored, Log: k.cfg.Log,
+		Client: client, Key: cfg.StartupTaint, Namespace: k.cfg.ReleaseNamespace, Agents: cfg.AgentSelector, Restored: k.platform.restored, Log: k.cfg.Log,
 	})
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ func (k *cluster) setupProvisioning() error {
 		return err
 	}
 	provisioner, err := provision.New(provision.Config{
-		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: cfg.Namespaces,
+		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: cfg.Namespaces, Restored: k.platform.restored,
 		Selector: selector, Template: cfg.ProxyTemplate, Overlap: cfg.ProxyOverlap, SharedOnly: cfg.SharedOnly,
 		OnProblems: k.reportProvisioning,
 		Warn:       func(about corev1.ObjectReference, reason, note string) { k.events.Warn(about, reason, note) },

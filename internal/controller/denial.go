@@ -58,7 +58,7 @@ func (d *denials) await(ctx context.Context) error {
 // setupDenials watches the denial list on every replica.
 func (k *cluster) setupDenials() (err error) {
 	k.denials.watch, err = denykube.NewWatch(denykube.WatchConfig{
-		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Restored: k.restored, Apply: k.applyDenials, Log: k.cfg.Log,
+		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Restored: k.platform.restored, Apply: k.applyDenials, Log: k.cfg.Log,
 	})
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/kube/election"
 	"aether.io/aether/internal/kube/event"
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/healthz"
@@ -48,6 +49,7 @@ type platform struct {
 	pods        status.Pods
 	conditions  enrollment.Conditions // set only if the mesh is enabled
 	recordEvent func(event.Event)
+	restored    relist.Trigger
 	sourceError func() error   // why the source has not synced yet
 	readiness   []healthz.Part // additional readiness checks
 	leaderParts []run.Part     // components that only the leader runs

@@ -26,7 +26,8 @@ func (c *controller) setupWebhook() error {
 	}
 	if roots != nil {
 		bundle, err := webhook.NewBundle(webhook.BundleConfig{
-			Client: c.cfg.Cluster.Client, Configuration: cfg.Configuration, Roots: roots, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
+			Client: c.cfg.Cluster.Client, Configuration: cfg.Configuration, Roots: roots, Restored: c.platform.restored,
+			Log: c.cfg.Log, Registerer: c.cfg.Metrics,
 		})
 		if err != nil {
 			return err

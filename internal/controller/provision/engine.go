@@ -57,6 +57,8 @@ type Config struct {
 	// SharedOnly limits the engine to Services in the release namespace, so Client needs no other
 	// permission. The objects of earlier dedicated Gateways stay unchanged.
 	SharedOnly bool
+	// Restored returns a channel that is closed at the next etcd restore. Optional.
+	Restored func() <-chan struct{}
 	// OnProblems receives all current provisioning problems whenever they change. It must not call the
 	// engine. Optional.
 	OnProblems func(map[key.Name]condition.Problem)
@@ -128,7 +130,7 @@ func New(c Config) (*Engine, error) {
 		desired: map[key.Name]*infra.Spec{}, seen: map[key.Name]*corev1.Service{}, ready: map[key.Name]map[string]bool{}, trust: map[string]bool{},
 		built: map[key.Name]built{}, applied: map[inventory.Key]applied{}, dropped: map[key.Name]string{}, problems: map[key.Name]condition.Problem{},
 	}
-	e.inventory, err = inventory.New(inventory.Config{Client: c.Client, Namespaces: c.Namespaces, Changed: e.wake.Send, Log: c.Log})
+	e.inventory, err = inventory.New(inventory.Config{Client: c.Client, Namespaces: c.Namespaces, Restored: c.Restored, Changed: e.wake.Send, Log: c.Log})
 	return e, err
 }
 

@@ -82,22 +82,21 @@ func New(c Config) (*Watch, error) {
 		return nil, fmt.Errorf("create pod client: %w", err)
 	}
 	w := &Watch{c: c, owned: map[string]bool{}, dedicated: map[string]cache.SharedIndexInformer{}}
-	of := func(namespace, selector string) cache.SharedIndexInformer {
-		source := relist.ListWatch(client.CoreV1().Pods(namespace), selector, "", c.Restored)
-		return cache.NewSharedIndexInformer(source, &corev1.Pod{}, 0, cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc})
+	of := func(namespace, selector string, identify bool) cache.SharedIndexInformer {
+		return relist.Of(client.CoreV1().Pods(namespace), selector, "", c.Restored).Informer(&corev1.Pod{}, w.handlers(identify))
 	}
-	w.pools = map[scope.Scope]cache.SharedIndexInformer{scope.SharedPool(): of(c.Namespace, c.Shared)}
+	w.pools = map[scope.Scope]cache.SharedIndexInformer{scope.SharedPool(): of(c.Namespace, c.Shared, false)}
 	if c.Agents != "" {
-		w.pools[scope.Mesh()] = of(c.Namespace, c.Agents)
+		w.pools[scope.Mesh()] = of(c.Namespace, c.Agents, false)
 	}
 	if c.Registrars != "" {
-		w.pools[scope.Trust()] = of(c.Namespace, c.Registrars)
+		w.pools[scope.Trust()] = of(c.Namespace, c.Registrars, false)
 	}
 	for _, namespace := range c.Namespaces {
-		w.dedicated[namespace] = of(namespace, c.Dedicated)
+		w.dedicated[namespace] = of(namespace, c.Dedicated, true)
 	}
 	if len(c.Namespaces) == 0 {
-		w.dedicated[metav1.NamespaceAll] = of(metav1.NamespaceAll, c.Dedicated)
+		w.dedicated[metav1.NamespaceAll] = of(metav1.NamespaceAll, c.Dedicated, true)
 	}
 	return w, nil
 }
@@ -125,16 +124,6 @@ func trim(o any) (any, error) {
 // Run watches the pods until ctx is done. Call it only once.
 func (w *Watch) Run(ctx context.Context) error {
 	w.queue = workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](minRetry, maxRetry))
-	var err error
-	for _, one := range w.pools {
-		err = errors.Join(err, w.listen(ctx, one, false))
-	}
-	for _, one := range w.dedicated {
-		err = errors.Join(err, w.listen(ctx, one, true))
-	}
-	if err != nil {
-		return fmt.Errorf("watch pods: %w", err) // only possible if an informer has already started
-	}
 	var running sync.WaitGroup
 	defer running.Wait()
 	for _, one := range w.pools {
@@ -157,7 +146,7 @@ func (w *Watch) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (w *Watch) listen(ctx context.Context, i cache.SharedIndexInformer, identify bool) error {
+func (w *Watch) handlers(identify bool) relist.Handlers {
 	changed := func(o any) {
 		if p, ok := o.(*corev1.Pod); ok && identify {
 			w.queue.Add(p.Namespace + "/" + p.Name)
@@ -167,7 +156,7 @@ func (w *Watch) listen(ctx context.Context, i cache.SharedIndexInformer, identif
 		}
 		w.c.Changed()
 	}
-	_, err := i.AddEventHandler(cache.ResourceEventHandlerFuncs{
+	events := cache.ResourceEventHandlerFuncs{
 		AddFunc: changed, UpdateFunc: func(before, o any) {
 			was, is := before.(*corev1.Pod)
 			now, also := o.(*corev1.Pod)
@@ -180,12 +169,10 @@ func (w *Watch) listen(ctx context.Context, i cache.SharedIndexInformer, identif
 			w.disown(o)
 			w.c.Changed()
 		},
-	})
-	return errors.Join(err, i.SetTransform(trim), i.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
-		if ctx.Err() == nil {
-			w.c.Log.Warn("cannot watch proxy pods; will retry", logkey.Error, err)
-		}
-	}))
+	}
+	return relist.Handlers{Trim: trim, Events: events, OnError: func(err error) {
+		w.c.Log.Warn("cannot watch proxy pods; will retry", logkey.Error, err)
+	}}
 }
 
 // identify checks the owner of the next queued pod, and returns false once the queue is shut down. A

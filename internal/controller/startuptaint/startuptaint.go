@@ -58,11 +58,8 @@ func New(c Config) (*Remover, error) {
 // Run watches nodes and agent pods until ctx is done. It can be called again for each leadership term.
 func (r *Remover) Run(ctx context.Context) error {
 	wake := run.NewSignal()
-	nodes := cache.NewSharedInformer(relist.ListWatch(r.c.Client.Nodes(), "", "", r.c.Restored), &corev1.Node{}, 0)
-	agents := cache.NewSharedInformer(relist.ListWatch(r.c.Client.Pods(r.c.Namespace), r.c.Agents, "", r.c.Restored), &corev1.Pod{}, 0)
-	if err := errors.Join(r.listen(ctx, nodes, wake), r.listen(ctx, agents, wake)); err != nil {
-		return fmt.Errorf("watch nodes and agents: %w", err)
-	}
+	nodes := relist.Of(r.c.Client.Nodes(), "", "", r.c.Restored).Informer(&corev1.Node{}, r.handlers(wake))
+	agents := relist.Of(r.c.Client.Pods(r.c.Namespace), r.c.Agents, "", r.c.Restored).Informer(&corev1.Pod{}, r.handlers(wake))
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { nodes.RunWithContext(ctx) })
@@ -87,18 +84,19 @@ func (r *Remover) Run(ctx context.Context) error {
 	})
 }
 
-func (r *Remover) listen(ctx context.Context, i cache.SharedInformer, wake run.Signal) error {
+func (r *Remover) handlers(wake run.Signal) relist.Handlers {
 	changed := func(o any) {
 		if node, is := o.(*corev1.Node); !is || r.isTainted(node) {
 			wake.Send()
 		}
 	}
-	_, err := i.AddEventHandler(cache.ResourceEventHandlerFuncs{AddFunc: changed, UpdateFunc: func(_, o any) { changed(o) }})
-	return errors.Join(err, i.SetTransform(trim), i.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
-		if ctx.Err() == nil {
+	return relist.Handlers{
+		Trim:   trim,
+		Events: cache.ResourceEventHandlerFuncs{AddFunc: changed, UpdateFunc: func(_, o any) { changed(o) }},
+		OnError: func(err error) {
 			r.c.Log.Warn("cannot watch nodes or agent pods, so the startup taint stays; retrying", logkey.Error, err)
-		}
-	}))
+		},
+	}
 }
 
 // trim keeps only the fields that this package reads.

@@ -15,15 +15,14 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/watch"
 	admissionac "k8s.io/client-go/applyconfigurations/admissionregistration/v1"
 	admissionclient "k8s.io/client-go/kubernetes/typed/admissionregistration/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 )
@@ -64,6 +63,7 @@ type BundleConfig struct {
 	Client        *rest.Config
 	Configuration string                // required: name of the ValidatingWebhookConfiguration
 	Roots         Roots                 // required
+	Restored      relist.Trigger        // optional
 	Log           *slog.Logger          // optional
 	Registerer    prometheus.Registerer // optional
 }
@@ -149,36 +149,18 @@ func (b *Bundle) Pending() bool {
 // Run watches the configuration until ctx is done. Every replica calls it.
 func (b *Bundle) Run(ctx context.Context) error {
 	selector := fields.OneTermEqualSelector(metav1.ObjectNameField, b.c.Configuration).String()
-	lw := &cache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			ctx, cancel := context.WithTimeout(ctx, callTimeout)
-			defer cancel()
-			o.FieldSelector = selector
-			return b.client.List(ctx, o)
-		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			o.FieldSelector = selector
-			return b.client.Watch(ctx, o)
-		},
-	}
-	informer := cache.NewSharedInformer(lw, &admissionregistrationv1.ValidatingWebhookConfiguration{}, 0)
 	update := func(o any) {
 		c, _ := o.(*admissionregistrationv1.ValidatingWebhookConfiguration)
 		b.observe(c)
 	}
-	_, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: update, UpdateFunc: func(_, o any) { update(o) }, DeleteFunc: func(any) { b.observe(nil) },
-	})
-	var logged string // the same error is logged again only after the watch has made progress
-	err = errors.Join(err, informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *cache.Reflector, err error) {
-		if failure := r.LastSyncResourceVersion() + err.Error(); ctx.Err() == nil && failure != logged {
-			logged = failure
+	informer := relist.Of(b.client, "", selector, b.c.Restored).Informer(&admissionregistrationv1.ValidatingWebhookConfiguration{}, relist.Handlers{
+		Events: cache.ResourceEventHandlerFuncs{
+			AddFunc: update, UpdateFunc: func(_, o any) { update(o) }, DeleteFunc: func(any) { b.observe(nil) },
+		},
+		OnError: func(err error) {
 			b.log.Warn("cannot watch the ValidatingWebhookConfiguration; will retry", logkey.Object, b.c.Configuration, logkey.Error, err)
-		}
-	}))
-	if err != nil {
-		return fmt.Errorf("watch %s: %w", b.c.Configuration, err)
-	}
+		},
+	})
 	informer.RunWithContext(ctx)
 	return ctx.Err()
 }

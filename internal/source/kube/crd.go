@@ -242,5 +242,5 @@ func (s *Source) watchCRDs(ctx context.Context, d *crdWatcher) error {
 		Name: "CustomResourceDefinition", Cluster: true, Resource: apiextensionsv1.SchemeGroupVersion.WithResource(crdResource),
 		Selector: fields.Everything(), New: func() object.Object { return &apiextensionsv1.CustomResourceDefinition{} },
 	}
-	return s.reflect(ctx, s.listWatch(client, all, d.Transformer()), all.New(), d)
+	return s.reflect(ctx, s.collection(client, all, d.Transformer()), all.New(), d)
 }

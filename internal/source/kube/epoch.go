@@ -6,7 +6,6 @@ import (
 	"maps"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
@@ -167,11 +166,10 @@ func (in *batcher) isRelisting() bool {
 	return in.epochState.relisting
 }
 
-// detectRestore returns an error and starts a relist if the API server's resourceVersion is lower than
-// at. A watch from at would silently miss every change until the server caught up.
-func (s *Source) detectRestore(ctx context.Context, client rest.Interface, k kind, at string) error {
-	if position(at) == 0 || s.epochs == nil {
-		return nil
+// currentVersion returns the API server's resourceVersion, or "" if the source detects no restores.
+func (s *Source) currentVersion(ctx context.Context, client rest.Interface, k kind) (string, error) {
+	if s.epochs == nil {
+		return "", nil
 	}
 	// Omit resourceVersion to get a consistent read instead of a cached one.
 	options := &metav1.ListOptions{Limit: 1}
@@ -180,15 +178,14 @@ func (s *Source) detectRestore(ctx context.Context, client rest.Interface, k kin
 	}
 	request := get(client, k).VersionedParams(options, metav1.ParameterCodec)
 	now, err := list(ctx, request, k, func(object.Object) error { return nil })
-	if err != nil {
-		return err
-	}
-	if position(now.GetResourceVersion()) >= position(at) {
-		return nil
-	}
+	return now.ResourceVersion, err
+}
+
+// handleRestore starts a relist of every kind, after the watch of k has found the API server at an
+// earlier version.
+func (s *Source) handleRestore(k kind, version string) {
 	if s.batcher.beginRelist() {
 		s.log.Warn("resourceVersion went backwards, probably after an etcd restore; listing all objects again", logkey.Type, k.subject(),
-			logkey.Version, now.GetResourceVersion())
+			logkey.Version, version)
 	}
-	return apierrors.NewResourceExpired("resourceVersion went backwards") // makes the reflector list again
 }

@@ -2,6 +2,7 @@ package kube
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -19,13 +20,14 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/source"
 )
 
 const (
-	listTimeout = time.Minute            // per page of a list
+	listTimeout = time.Minute            // per list request
 	minBackoff  = 250 * time.Millisecond // first retry delay after a failed request
 	maxBackoff  = 30 * time.Second       // longest retry delay
 )
@@ -43,9 +45,9 @@ func (s *Source) watchKind(ctx context.Context, k kind, into *mirror) error {
 			return ctx.Err()
 		}
 	}
-	lw := s.listWatch(client, k, into.Transformer())
+	objects := s.collection(client, k, into.Transformer())
 	if !k.custom() {
-		return s.reflect(ctx, lw, k.New(), into)
+		return s.reflect(ctx, objects, k.New(), into)
 	}
 	intact, err := s.crdCheck(k)
 	if err != nil {
@@ -54,19 +56,19 @@ func (s *Source) watchKind(ctx context.Context, k kind, into *mirror) error {
 	var confirming sync.WaitGroup
 	defer confirming.Wait() // both loops stop when ctx is done
 	confirming.Go(func() { into.confirmDeletions(ctx, intact) })
-	return s.reflect(ctx, lw, k.New(), into)
+	return s.reflect(ctx, objects, k.New(), into)
 }
 
 // reflect lists and watches until ctx is done. A watch that expires normally resumes immediately.
 // After a failure, the reflector restarts with backoff.
-func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Object, into cache.ReflectorStore) error {
+func (s *Source) reflect(ctx context.Context, objects relist.Collection, of runtime.Object, into cache.ReflectorStore) error {
 	var reflector *cache.Reflector
 	var since uint64 // the round in which reflector was created
 	retry := backoff.Jittered(minBackoff, maxBackoff)
 	for {
 		round, ends := s.batcher.currentRound()
 		if reflector == nil || round != since { // an old reflector would resume from its resourceVersion
-			reflector, since = cache.NewReflectorWithOptions(lw, of, into, cache.ReflectorOptions{Name: "aether"}), round
+			reflector, since = objects.Reflector(of, into), round
 			if m, ok := into.(*mirror); ok {
 				m.setRound(round)
 			}
@@ -80,7 +82,7 @@ func (s *Source) reflect(ctx context.Context, lw *cache.ListWatch, of runtime.Ob
 			case <-one.Done():
 			}
 		}()
-		// The ListWatch has already reported any error.
+		// The collection has already reported any error.
 		_ = reflector.ListAndWatchWithContext(one)
 		cancel()
 		if time.Since(started) > maxBackoff {
@@ -127,15 +129,24 @@ func get(client rest.Interface, k kind) *rest.Request {
 	return client.Get().NamespaceIfScoped(k.Namespace, k.Namespace != "").Resource(k.Resource.Resource)
 }
 
-// listWatch returns the ListWatch for a kind. It records the result of every request and event.
-func (s *Source) listWatch(client rest.Interface, k kind, transform cache.TransformFunc) *cache.ListWatch {
+// collection returns the requests for a kind. It records the result of every request and event.
+func (s *Source) collection(client rest.Interface, k kind, transform cache.TransformFunc) relist.Collection {
 	onResult := s.resultRecorder(k)
 	request := func(o metav1.ListOptions) *rest.Request {
 		o.FieldSelector = k.Selector.String()
 		return get(client, k).VersionedParams(&o, metav1.ParameterCodec)
 	}
-	return &cache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+	return relist.Collection{
+		Cached:    true, // consistent pages are slow in large clusters (ADR 0042)
+		OnRestore: func(version string) { s.handleRestore(k, version) },
+		Version: func(ctx context.Context) (string, error) {
+			version, err := s.currentVersion(ctx, client, k)
+			if err != nil {
+				onResult(ctx, err)
+			}
+			return version, err
+		},
+		List: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			page, err := listTransformed(ctx, request(o), k, transform)
 			if apierrors.IsForbidden(err) && s.namespaceMissing(ctx, k.Namespace) {
 				page, err = &internalversion.List{}, nil
@@ -146,11 +157,7 @@ func (s *Source) listWatch(client rest.Interface, k kind, transform cache.Transf
 			}
 			return page, nil
 		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			if err := s.detectRestore(ctx, client, k, o.ResourceVersion); err != nil {
-				onResult(ctx, err)
-				return nil, err
-			}
+		Watch: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 			o.Watch = true
 			w, err := request(o).Watch(ctx)
 			if !fallsBackToList(o, err) {
@@ -186,7 +193,7 @@ func (s *Source) resultRecorder(k kind) func(context.Context, error) {
 		if err == nil {
 			notFound.Store(0)
 		}
-		if ctx.Err() != nil || apierrors.IsNotFound(err) && notFound.Add(1) <= toleratedNotFound {
+		if errors.Is(ctx.Err(), context.Canceled) || apierrors.IsNotFound(err) && notFound.Add(1) <= toleratedNotFound {
 			return
 		}
 		s.recordResult(k, ignoreExpired(err))

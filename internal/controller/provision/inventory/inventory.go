@@ -14,11 +14,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/metadata"
-	"k8s.io/client-go/metadata/metadatainformer"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
 	"aether.io/aether/internal/controller/provision/workload"
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/routing/infra"
 )
@@ -40,8 +40,9 @@ type Config struct {
 	Client *rest.Config // required; needs get, list and watch on [workload.Resources]
 	// Namespaces to watch. Empty means all.
 	Namespaces []string
-	Changed    func()       // required: called when something has changed; it must not block
-	Log        *slog.Logger // required
+	Restored   relist.Trigger // optional
+	Changed    func()         // required: called when something has changed; it must not block
+	Log        *slog.Logger   // required
 }
 
 // Inventory caches the objects that have Aether's managed-by label.
@@ -102,23 +103,13 @@ func (i *Inventory) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	var synced []cache.InformerSynced
 	for _, f := range i.watchTargets() {
-		informer := metadatainformer.NewFilteredMetadataInformer(i.client, f.resource, f.namespace, 0, cache.Indexers{}, func(o *metav1.ListOptions) {
-			o.LabelSelector = infra.ManagedByLabel + "=" + infra.FieldManager
-		}).Informer()
-		errs := errors.Join(
-			informer.SetTransform(trim),
-			informer.SetWatchErrorHandlerWithContext(func(_ context.Context, _ *cache.Reflector, err error) {
-				if ctx.Err() == nil {
-					i.c.Log.Warn("cannot watch dedicated proxy objects; will retry", logkey.Resource, f.resource.Resource, logkey.Namespace, f.namespace, logkey.Error, err)
-				}
-			}),
-		)
-		_, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-			AddFunc: func(any) { i.c.Changed() }, UpdateFunc: func(any, any) { i.c.Changed() }, DeleteFunc: func(any) { i.c.Changed() },
+		objects := relist.Of(i.client.Resource(f.resource).Namespace(f.namespace), infra.ManagedByLabel+"="+infra.FieldManager, "", i.c.Restored)
+		informer := objects.Informer(&metav1.PartialObjectMetadata{}, relist.Handlers{
+			Trim: trim, Events: relist.OnChange(i.c.Changed),
+			OnError: func(err error) {
+				i.c.Log.Warn("cannot watch dedicated proxy objects; will retry", logkey.Resource, f.resource.Resource, logkey.Namespace, f.namespace, logkey.Error, err)
+			},
 		})
-		if errs = errors.Join(errs, err); errs != nil { // only possible if the informer has already started
-			i.c.Log.Error("cannot set up the watch for dedicated proxy objects", logkey.Resource, f.resource.Resource, logkey.Error, errs)
-		}
 		now.informers[f] = informer
 		synced = append(synced, informer.HasSynced)
 	}

@@ -37,6 +37,7 @@ type WatchConfig struct {
 type Watch struct {
 	c        WatchConfig
 	informer cache.SharedIndexInformer
+	changed  run.Signal
 	loaded   chan struct{} // closed after the first Apply
 }
 
@@ -50,8 +51,12 @@ func NewWatch(c WatchConfig) (*Watch, error) {
 		return nil, fmt.Errorf("create ConfigMap client: %w", err)
 	}
 	byName := fields.OneTermEqualSelector("metadata.name", deny.ConfigMapName).String()
-	source := relist.ListWatch(client.ConfigMaps(c.Namespace), "", byName, c.Restored)
-	return &Watch{c: c, informer: cache.NewSharedIndexInformer(source, &corev1.ConfigMap{}, 0, nil), loaded: make(chan struct{})}, nil
+	w := &Watch{c: c, changed: run.NewSignal(), loaded: make(chan struct{})}
+	w.informer = relist.Of(client.ConfigMaps(c.Namespace), "", byName, c.Restored).Informer(&corev1.ConfigMap{}, relist.Handlers{
+		Events:  relist.OnChange(w.changed.Send),
+		OnError: func(err error) { c.Log.Warn("cannot watch the denial list; will retry", logkey.Error, err) },
+	})
+	return w, nil
 }
 
 // Loaded returns a channel that is closed once the first list is in effect.
@@ -70,18 +75,6 @@ func (w *Watch) Check() error {
 // Run watches until ctx is done. While the API server is unavailable, the last list stays in effect. Call
 // it only once.
 func (w *Watch) Run(ctx context.Context) error {
-	changed := run.NewSignal()
-	_, err := w.informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: func(any) { changed.Send() }, UpdateFunc: func(_, _ any) { changed.Send() }, DeleteFunc: func(any) { changed.Send() },
-	})
-	err = errors.Join(err, w.informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, _ *cache.Reflector, err error) {
-		if ctx.Err() == nil {
-			w.c.Log.Warn("cannot watch the denial list; will retry", logkey.Error, err)
-		}
-	}))
-	if err != nil {
-		return fmt.Errorf("watch the denial list: %w", err)
-	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -104,7 +97,7 @@ func (w *Watch) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-changed:
+		case <-w.changed:
 		}
 	}
 }

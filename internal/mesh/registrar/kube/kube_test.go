@@ -51,10 +51,10 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		"endpointslices": {APIVersion: "discovery.k8s.io/v1", Kind: "EndpointSliceList"},
 	}[path.Base(r.URL.Path)]
 	switch {
-	case kind.Kind == "":
-		w.WriteHeader(http.StatusNotFound)
 	case forbidden != "" && strings.Contains(r.URL.Path, forbidden):
 		w.WriteHeader(http.StatusForbidden)
+	case kind.Kind == "":
+		w.WriteHeader(http.StatusNotFound)
 	case r.URL.Query().Has("sendInitialEvents"):
 		w.WriteHeader(http.StatusUnprocessableEntity)
 	case r.URL.Query().Has("watch"):

@@ -2,12 +2,12 @@ package kube
 
 import (
 	"fmt"
-	"strconv"
 	"sync"
 	"time"
 
 	"k8s.io/client-go/tools/cache"
 
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -95,7 +95,7 @@ func (s *store) Replace(items []any, resourceVersion string) error {
 		}
 	}
 	s.keys = keys
-	s.state = status{listed: true, position: parsePosition(resourceVersion), heard: time.Now(), lists: s.state.lists + 1}
+	s.state = status{listed: true, position: relist.Position(resourceVersion), heard: time.Now(), lists: s.state.lists + 1}
 	s.queue.put(changes...) // with mu held, so that listed is never visible before the objects are queued
 	return nil
 }
@@ -115,7 +115,7 @@ func (s *store) Transformer() cache.TransformFunc {
 func (s *store) UpdateResourceVersion(resourceVersion string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.state.position, s.state.heard = parsePosition(resourceVersion), time.Now()
+	s.state.position, s.state.heard = relist.Position(resourceVersion), time.Now()
 }
 
 // setFailure records why the watch is failing, or that it works if err is nil. It reports whether the
@@ -134,13 +134,4 @@ func (s *store) status() status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.state
-}
-
-// parsePosition returns a resourceVersion as a number, or 0 if it is not one.
-func parsePosition(resourceVersion string) uint64 {
-	position, err := strconv.ParseUint(resourceVersion, 10, 64)
-	if err != nil {
-		return 0
-	}
-	return position
 }

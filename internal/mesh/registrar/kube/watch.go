@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
@@ -24,16 +26,13 @@ import (
 const (
 	minBackoff     = 250 * time.Millisecond
 	maxBackoff     = 5 * time.Second // short, because an endpoint waits for both its slice and its pod
-	requestTimeout = time.Minute     // for each page of a list
+	requestTimeout = time.Minute
 	// maxSilence is how long a watch may deliver nothing before it counts as stalled. The API server sends
 	// a bookmark about once a minute.
 	maxSilence = 3 * time.Minute
 )
 
-var (
-	errRolledBack = errors.New("the API server's resourceVersion has decreased, as after an etcd restore")
-	errStalled    = fmt.Errorf("received no event or bookmark for %s", maxSilence)
-)
+var errStalled = fmt.Errorf("received no event or bookmark for %s", maxSilence)
 
 // watcher keeps the objects of one kind in one namespace, or in all, up to date.
 type watcher struct {
@@ -71,7 +70,7 @@ func (w *watcher) run(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 			return
-		case apierrors.IsForbidden(err) && w.namespaceMissing(ctx):
+		case apierrors.IsNotFound(err) && w.needsCRD(), apierrors.IsForbidden(err) && w.namespaceMissing(ctx):
 			_ = w.Replace(nil, "") // fails only for an invalid item
 		case err != nil:
 			w.fail(err)
@@ -83,6 +82,12 @@ func (w *watcher) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// needsCRD reports whether a cluster may lack the kind. For a built-in kind, a 404 response comes from a
+// faulty API endpoint, and must not remove the records.
+func (w *watcher) needsCRD() bool {
+	return !slices.Contains([]object.Kind{object.Pod, object.Service, object.EndpointSlice, object.Node}, w.kind)
 }
 
 func (w *watcher) fail(err error) {
@@ -110,20 +115,19 @@ func (w *watcher) listAndWatch(ctx context.Context) error {
 			}
 		}
 	})
-	lw := &cache.ListWatch{ListWithContextFunc: w.list, WatchFuncWithContext: w.watch}
-	err := cache.NewReflectorWithOptions(lw, w.example, w.store, cache.ReflectorOptions{Name: "aether"}).ListAndWatchWithContext(ctx)
+	err := w.collection().Reflector(w.example, w.store).ListAndWatchWithContext(ctx)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return err
 }
 
-// list returns one trimmed page. It always asks for the current state: the reflector would accept a stale
-// one, which the API server does not paginate.
+func (w *watcher) collection() relist.Collection {
+	return relist.Collection{List: w.list, Watch: w.watch, Version: w.version}
+}
+
+// list returns one trimmed page.
 func (w *watcher) list(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	o.ResourceVersion = ""
 	page, err := w.api.ListWithContext(ctx, o)
 	if err != nil {
 		return nil, err
@@ -144,6 +148,15 @@ func (w *watcher) watch(ctx context.Context, o metav1.ListOptions) (watch.Interf
 	return events, nil
 }
 
+// version returns the API server's resourceVersion. It hides the type of an error, as watch does.
+func (w *watcher) version(ctx context.Context) (string, error) {
+	page, err := w.api.ListWithContext(ctx, metav1.ListOptions{Limit: 1})
+	if err != nil {
+		return "", errors.New(err.Error())
+	}
+	return meta.NewAccessor().ResourceVersion(page)
+}
+
 // verify returns an error if the watch has silently stopped following the API server. It reads a single
 // object, so its cost does not grow with the cluster. A failed request only marks the watch as failing,
 // because an open watch may outlast an overloaded API server.
@@ -152,18 +165,13 @@ func (w *watcher) verify(ctx context.Context) error {
 	if time.Since(own.heard) > maxSilence {
 		return errStalled
 	}
-	page, err := w.list(ctx, metav1.ListOptions{Limit: 1})
-	var list metav1.ListInterface
-	if err == nil {
-		list, err = meta.ListAccessor(page)
-	}
-	switch {
+	switch err := w.collection().Check(ctx, own.position); {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case apierrors.IsResourceExpired(err):
+		return err
 	case err != nil:
 		w.fail(err)
-	case parsePosition(list.GetResourceVersion()) < own.position:
-		return errRolledBack
 	default:
 		w.setFailure(nil)
 	}
