@@ -1,6 +1,9 @@
 package identity
 
 import (
+	"crypto/x509"
+	"slices"
+
 	"github.com/spiffe/go-spiffe/v2/bundle/x509bundle"
 	"github.com/spiffe/go-spiffe/v2/svid/x509svid"
 
@@ -27,10 +30,13 @@ func (s *Source) RestorePushedRoots(stored svid.Bundle) { s.trust.push(stored, f
 func (s *Source) StreamEnded() { s.trust.streamEnded() }
 
 // Roots returns the sorted SHA-256 fingerprints, in lowercase hex, of the mounted roots and of those
-// pushed by the controller.
+// pushed by the controller. It omits a pushed root that is not valid yet by this node's clock, so that a
+// rotation waits before that CA signs.
 func (s *Source) Roots() (mounted, pushed []string) {
 	m, p := s.trust.bundles()
-	return m.Fingerprints(), p.Fingerprints()
+	now := s.cfg.Now()
+	valid := slices.DeleteFunc(slices.Clone(p.Certificates()), func(c *x509.Certificate) bool { return now.Before(c.NotBefore) })
+	return m.Fingerprints(), svid.NewBundle(valid...).Fingerprints()
 }
 
 // PeerRoots returns the roots that verify mesh pods and the registrar's clients. The mounted file counts

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"math"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"aether.io/aether/internal/discovery"
 	"aether.io/aether/internal/discovery/dial"
 	"aether.io/aether/internal/identity/clientconn"
+	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
@@ -112,9 +114,10 @@ func (s *Source) Run(ctx context.Context) error {
 	defer poll.Stop()
 	timer := time.NewTimer(0) // fires when the next attempt is due
 	defer timer.Stop()
-	var due time.Time     // also polled, because timers pause while the machine is suspended
-	waiting := false      // the last attempt succeeded, so the next one is a scheduled renewal
-	var tried Credentials // as of the last attempt
+	var obtained, due time.Time // polled, because timers ignore a clock step and pause during a suspend
+	var roots []string          // the pushed roots as of the last poll
+	waiting := false            // the last attempt succeeded, so the next one is a scheduled renewal
+	var tried Credentials       // as of the last attempt
 
 	for {
 		select {
@@ -123,8 +126,12 @@ func (s *Source) Run(ctx context.Context) error {
 		case <-poll.C:
 			s.trust.reload()
 			s.clients.CloseUntrusted(s.PeerRoots(), s.cfg.Log)
+			if _, pushed := s.Roots(); !slices.Equal(pushed, roots) { // a root may have become valid
+				roots = pushed
+				s.changed.Send()
+			}
 			newRoots := s.Credentials() != tried && errors.Is(s.Failure(), dial.ErrHandshake)
-			if !newRoots && (!waiting || s.cfg.Now().Before(due)) {
+			if !newRoots && (!waiting || !svid.RenewalDue(obtained, due, s.cfg.Now())) {
 				continue
 			}
 		case <-s.renew:
@@ -142,15 +149,16 @@ func (s *Source) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
+		obtained = s.cfg.Now()
 		s.recordAttempt(got, err)
 		var wait time.Duration
 		if waiting = err == nil; waiting {
 			try.succeeded(time.Now())
-			wait = renewIn(s.cfg.Now(), got.NotAfter())
+			wait = renewIn(obtained, got.NotAfter())
 		} else {
 			wait = try.failed(err, s.untilExpiry())
 		}
-		due = s.cfg.Now().Add(wait)
+		due = obtained.Add(wait)
 		timer.Reset(wait)
 	}
 }

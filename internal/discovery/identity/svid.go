@@ -75,7 +75,7 @@ func verify(got *x509svid.SVID, td spiffeid.TrustDomain, now time.Time) error {
 	case !got.ID.MemberOf(td):
 		return fmt.Errorf("%w: %s", ErrWrongDomain, got.ID)
 	case now.Before(leaf.NotBefore) || now.After(leaf.NotAfter):
-		return fmt.Errorf("%w: valid from %s to %s", ErrNotValidNow, leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+		return fmt.Errorf("%w: valid from %s to %s; check the clocks of this node and the controller", ErrNotValidNow, leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
 	}
 	for i, cert := range got.Certificates[:len(got.Certificates)-1] {
 		if err := cert.CheckSignatureFrom(got.Certificates[i+1]); err != nil {

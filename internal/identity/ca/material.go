@@ -70,7 +70,7 @@ type Material struct {
 	// an operator has replaced it since, and the next CA is ignored.
 	NextReplaces []byte
 
-	Request []byte // a JSON-encoded Request, if any; never written by the controller
+	Request []byte // a JSON-encoded Request, if any; the controller only writes it back after a deletion
 	Version string // identifies the stored version for Update
 }
 
@@ -142,8 +142,37 @@ func parseKey(text []byte) (crypto.Signer, error) {
 // generatedName is the common name of every CA that a controller creates.
 const generatedName = "Aether discovery CA"
 
-// create generates a self-signed CA with a P-256 key.
-func create(td svid.TrustDomain, lifetime time.Duration, now time.Time) (Material, error) {
+// rootBackdate returns how long before its creation a generated CA becomes valid. It exceeds the backdating
+// of a leaf, because a CA is not issued again after the clock is set back.
+func rootBackdate(lifetime time.Duration) time.Duration { return min(lifetime/2, 30*24*time.Hour) }
+
+// rootStart returns the NotBefore of a new CA. It follows those of the CAs that it replaces, because clients
+// take the root that starts later for the newer one.
+func rootStart(lifetime time.Duration, now time.Time, replaced []*certificates) time.Time {
+	start := now.Add(-rootBackdate(lifetime))
+	for _, c := range replaced {
+		if next := c.root().NotBefore.Add(time.Second); next.After(start) {
+			start = next
+		}
+	}
+	if start.After(now) {
+		return now
+	}
+	return start
+}
+
+// renewAt returns when two thirds of a generated CA's lifetime have passed. The certificate does not show
+// its backdating, so that counts as lifetime unless the CA fits the configured one.
+func (c *certificates) renewAt(configured time.Duration) time.Time {
+	lifetime := c.notAfter.Sub(c.root().NotBefore)
+	if extra := lifetime - configured; extra > 0 && extra <= rootBackdate(configured)+time.Second {
+		lifetime = configured
+	}
+	return c.notAfter.Add(-lifetime / 3)
+}
+
+// create generates a self-signed CA with a P-256 key, to replace the given CAs.
+func create(td svid.TrustDomain, lifetime time.Duration, now time.Time, replaced ...*certificates) (Material, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return Material{}, fmt.Errorf("generate CA key: %w", err)
@@ -157,7 +186,7 @@ func create(td svid.TrustDomain, lifetime time.Duration, now time.Time) (Materia
 		SerialNumber: serial,
 		// All generated CAs share a common name, so the serial number makes the subject unique.
 		Subject:               pkix.Name{CommonName: generatedName, SerialNumber: serial.Text(16)},
-		NotBefore:             now.Add(-backdate),
+		NotBefore:             rootStart(lifetime, now, replaced),
 		NotAfter:              now.Add(lifetime),
 		BasicConstraintsValid: true,
 		IsCA:                  true,

@@ -89,8 +89,7 @@ func (a *Authority) Rotation() Rotation {
 		r.SameKeyID = r.SameKeyID || bytes.Equal(c.keyID, s.Target.keyID) && !svid.SameCA(c.root(), s.Target.root())
 	}
 	if s.Target.isGenerated() {
-		created := s.Target.chain[0].NotBefore.Add(backdate)
-		r.RenewAt = s.Target.notAfter.Add(-s.Target.notAfter.Sub(created) / 3)
+		r.RenewAt = s.Target.renewAt(a.cfg.Lifetime)
 	}
 	r.Request, r.RequestErr = parseRequest(v.request)
 	return r
@@ -111,7 +110,7 @@ func parseRequest(text []byte) (Request, error) {
 // from. Only the leader calls it.
 func (a *Authority) Begin(ctx context.Context, from Rotation) error {
 	return a.transition(ctx, from, func(s state) error {
-		next, err := create(a.cfg.TrustDomain, a.cfg.Lifetime, a.cfg.Now())
+		next, err := create(a.cfg.TrustDomain, a.cfg.Lifetime, a.cfg.Now(), s.trusted()...)
 		if err != nil {
 			return err
 		}

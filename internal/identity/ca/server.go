@@ -16,11 +16,12 @@ import (
 )
 
 // serverCertificate caches the controller's certificate for one SPIFFE ID or DNS name. It is checked
-// on each handshake and renewed at half of its lifetime or when the issuer changes.
+// on each handshake and renewed at half of its lifetime, when the issuer changes, or when the clock is set back.
 type serverCertificate struct {
 	mu      sync.Mutex // held while issuing, so that concurrent handshakes share one new certificate
 	cert    *tls.Certificate
 	by      *issuer
+	issued  time.Time
 	renewAt time.Time
 }
 
@@ -87,13 +88,13 @@ func (a *Authority) serverCertificate(id svid.ID) (*tls.Certificate, error) {
 
 // get returns the cached certificate, renewing it if necessary. The caller must hold mu.
 func (s *serverCertificate) get(by *issuer, now time.Time, issue func(*issuer, time.Time) (*tls.Certificate, error)) (*tls.Certificate, error) {
-	if s.cert != nil && sameIssuer(s.by, by) && now.Before(s.renewAt) {
+	if s.cert != nil && sameIssuer(s.by, by) && !svid.RenewalDue(s.issued, s.renewAt, now) {
 		return s.cert, nil
 	}
 	cert, err := issue(by, now)
 	switch {
 	case err == nil:
-		s.cert, s.by = cert, by
+		s.cert, s.by, s.issued = cert, by, now
 		s.renewAt = now.Add(cert.Leaf.NotAfter.Sub(now) / 2)
 	case s.cert == nil || now.After(s.cert.Leaf.NotAfter):
 		return nil, err

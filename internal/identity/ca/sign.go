@@ -13,8 +13,8 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-// backdate is subtracted from NotBefore to tolerate clock skew.
-const backdate = 2 * time.Minute
+// backdate is subtracted from the NotBefore of a leaf, so that peers with a slower clock accept it.
+const backdate = time.Hour
 
 // sign issues an SVID. The public key is the only value that comes from the client's CSR.
 func (i *issuer) sign(req svid.Request, ttl time.Duration, now time.Time) (*x509.Certificate, error) {

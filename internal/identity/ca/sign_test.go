@@ -43,7 +43,7 @@ func TestSVIDCertificateProfile(t *testing.T) {
 	if diff := cmp.Diff([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}, leaf.ExtKeyUsage); diff != "" {
 		t.Error(diff)
 	}
-	if got, want := leaf.NotBefore, now.Add(-2*time.Minute).Truncate(time.Second); !got.Equal(want) {
+	if got, want := leaf.NotBefore, now.Add(-time.Hour).Truncate(time.Second); !got.Equal(want) {
 		t.Errorf("not before %s, want %s", got, want)
 	}
 	if got, want := leaf.NotAfter, now.Add(24*time.Hour).Truncate(time.Second); !got.Equal(want) || !out.NotAfter.Equal(want) {

@@ -145,6 +145,9 @@ func (s *Store) Run(ctx context.Context) error {
 		now := time.Now()
 		again := now.Add(pollInterval)
 		for id, e := range s.entries {
+			if e.svid != nil && e.failure == nil && svid.RenewalDue(e.svid.issued, e.due, now) {
+				e.due = time.Time{}
+			}
 			switch pod, due := e.pod, s.due(e); {
 			case pod == nil || e.busy:
 			case !now.Before(due):

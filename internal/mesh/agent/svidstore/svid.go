@@ -81,6 +81,8 @@ func issue(ctx context.Context, issuer Issuer, id string, pod *discoveryv1.PodRe
 		return nil, fmt.Errorf("verify SVID: it identifies %s instead of %s", parsed.ID, id)
 	case !now.Before(parsed.Certificates[0].NotAfter):
 		return nil, fmt.Errorf("verify SVID: it expired at %s; check the node's clock", parsed.Certificates[0].NotAfter.Format(time.RFC3339))
+	case now.Before(parsed.Certificates[0].NotBefore):
+		return nil, fmt.Errorf("verify SVID: it is not valid before %s; check the node's clock", parsed.Certificates[0].NotBefore.Format(time.RFC3339))
 	default:
 		return newSVID(parsed, now)
 	}
