@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"errors"
 
 	"k8s.io/apimachinery/pkg/types"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -124,13 +125,7 @@ func (k *cluster) setupCAStorage() error {
 		Client: k.client, ReleaseNamespace: namespace,
 		Namespaces:         func() []string { return k.bundles.Needed() },
 		ObsoleteNamespaces: k.obsoleteBundles,
-		OnConflict: func(namespaces []string) {
-			for _, ns := range k.problems.SetTrustConflicts(namespaces) {
-				for _, gw := range k.pipeline.DedicatedIn(ns) {
-					k.events.Warn(event.Regarding(gw), events.ReasonTrustConflict, trustbundle.ConflictMessage)
-				}
-			}
-		},
+		OnProblems:         k.reportTrustProblems,
 	})
 	if err != nil {
 		return err
@@ -140,9 +135,23 @@ func (k *cluster) setupCAStorage() error {
 	if !cfg.ExternalCA {
 		k.platform.caUpdater = secret
 	}
+	k.platform.staleBundles = bundle.StaleNamespaces
 	k.platform.caPublisher = leaderPublisher{bundle, k.term}
 	k.platform.caRecords, err = cakube.NewRecords(k.client, namespace)
 	return err
+}
+
+// reportTrustProblems tells the dedicated Gateways of a namespace why their trust bundle is not maintained.
+func (k *cluster) reportTrustProblems(problems map[string]error) {
+	for _, ns := range k.problems.SetTrustProblems(problems) {
+		reason := events.ReasonTrustRefused
+		if errors.Is(problems[ns], cakube.ErrNotManaged) {
+			reason = events.ReasonTrustConflict
+		}
+		for _, gw := range k.pipeline.DedicatedIn(ns) {
+			k.events.Warn(event.Regarding(gw), reason, trustbundle.Explain(problems[ns]))
+		}
+	}
 }
 
 // setupPods creates the components that authenticate and watch proxy pods, and that write the

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	discoveryv1 "aether.io/aether/api/discovery/v1"
+	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/resource"
@@ -28,7 +31,8 @@ func (c *controller) setupCA() error {
 		Store: c.platform.caStore, Updater: c.platform.caUpdater, Records: c.platform.caRecords, Publisher: c.platform.caPublisher,
 		TrustDomain: domain, BundleRefresh: c.cfg.CABundleRefresh,
 		Lifetime: c.cfg.CALifetime, SVIDTTL: c.cfg.SVIDTTL, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
-		OnFault: c.reportCAFault,
+		OnFault:    c.reportCAFault,
+		OnRestored: func(note string) { c.recordCAEvent(corev1.EventTypeWarning, rotation.ReasonRestored, note) },
 	})
 	return err
 }

@@ -57,6 +57,7 @@ type platform struct {
 	// Inputs of the CA rotation, set only in a cluster.
 	term           *election.Term
 	clientPods     func() ([]fleet.Pod, bool)
+	staleBundles   func() []string
 	reencrypted    func() bool
 	webhookPending func() bool // set only if the CA issues the webhook's certificate
 

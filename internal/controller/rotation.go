@@ -39,6 +39,7 @@ func (c *controller) observeFleet() rotation.Fleet {
 	}
 	f.Pods, f.Known = p.clientPods()
 	f.Known = f.Known && synced
+	f.StaleBundles = p.staleBundles()
 	f.ReencryptionPending = p.term.Active() && !p.reencrypted() // only the leader knows
 	f.WebhookPending = p.webhookPending != nil && p.webhookPending()
 	return f.WithoutDenied(c.denials.list(), c.id.TrustDomain())

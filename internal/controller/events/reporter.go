@@ -27,6 +27,7 @@ const (
 	ReasonDenialWarning     = "DenialWarning"
 	ReasonQuarantined       = "Quarantined"
 	ReasonTrustConflict     = "TrustBundleNotOurs"
+	ReasonTrustRefused      = "TrustBundleRefused"
 	ReasonReleasesOverlap   = "ReleasesOverlap"
 	ReasonInvalid           = configv1.MeshConfigReasonInvalidConfig
 	ReasonValid             = "ValidConfig"

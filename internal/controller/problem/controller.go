@@ -1,6 +1,8 @@
 package problem
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -133,20 +135,21 @@ func (t *Tracker) SetPersistence(location string, err error) {
 	t.c.Log.Warn("some state is not preserved across restarts", logkey.Object, location, logkey.Reason, err.Error())
 }
 
-// SetTrustConflicts replaces the namespaces in which a ConfigMap that Aether did not create has
-// the trust bundle's name. It returns the newly affected namespaces.
-func (t *Tracker) SetTrustConflicts(namespaces []string) (added []string) {
+// SetTrustProblems replaces the reasons, by namespace, why a trust bundle cannot be maintained. It
+// returns the newly affected namespaces.
+func (t *Tracker) SetTrustProblems(problems map[string]error) (added []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	current := map[topic]bool{}
-	for _, ns := range namespaces {
+	for _, ns := range slices.Sorted(maps.Keys(problems)) {
+		message := trustbundle.Explain(problems[ns])
 		k := topic{trustConflict, "ConfigMap/" + ns + "/" + trustbundle.Name}
 		current[k] = true
 		if _, known := t.open[k]; !known {
 			added = append(added, ns)
-			t.report(k, source.Problem{Severity: source.Warning, Object: k.object, Message: trustbundle.ConflictMessage})
-			t.c.Log.Warn("cannot publish the trust bundle", logkey.Object, k.object, logkey.Reason, trustbundle.ConflictMessage)
+			t.c.Log.Warn("cannot publish the trust bundle", logkey.Object, k.object, logkey.Reason, message)
 		}
+		t.update(k, source.Problem{Severity: source.Warning, Object: k.object, Message: message})
 	}
 	for _, k := range t.topics() {
 		if k.category == trustConflict && !current[k] {

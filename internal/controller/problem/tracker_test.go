@@ -154,8 +154,12 @@ func TestTrustConflictIsReportedOnce(t *testing.T) {
 		{[]string{"b", "c"}, []string{"c"}},
 		{nil, nil},
 	} {
-		if fresh := p.SetTrustConflicts(step.taken); !slices.Equal(fresh, step.fresh) {
-			t.Errorf("SetTrustConflicts(%v) = %v, want %v", step.taken, fresh, step.fresh)
+		problems := map[string]error{}
+		for _, ns := range step.taken {
+			problems[ns] = errors.New("exceeded quota")
+		}
+		if fresh := p.SetTrustProblems(problems); !slices.Equal(fresh, step.fresh) {
+			t.Errorf("SetTrustProblems(%v) = %v, want %v", step.taken, fresh, step.fresh)
 		}
 		if list := p.List(); len(list) != len(step.taken) {
 			t.Errorf("conflicts in %v: problems %v", step.taken, list)

@@ -28,6 +28,8 @@ type Fleet struct {
 	Clients  []fleet.Proxy   // connected and recently disconnected clients of all replicas
 	Pods     []fleet.Pod     // running proxy, agent and registrar pods
 	Known    bool            // the lists are complete
+	// StaleBundles lists the namespaces that do not accept the trust bundle ConfigMap.
+	StaleBundles []string
 
 	WebhookPending      bool // API servers may not trust all current roots yet
 	ReencryptionPending bool // stored data is not encrypted with the current key yet

@@ -27,6 +27,7 @@ const (
 	ReasonStep     = "CARotation"
 	ReasonCut      = "CARotationCut"
 	ReasonFailed   = "CARotationFailed"
+	ReasonRestored = "CARestored"
 	ReasonUnusable = "CAUnusable"
 )
 

@@ -89,14 +89,15 @@ func replicaLag(r ca.Rotation, c fleet.Replica) string {
 }
 
 // clientWaits covers every running pod, and every connected client whose pod is not listed. A disconnected
-// pod is judged by its last report.
+// pod is judged by its last report. In a namespace that does not accept the trust bundle, a pod may never
+// mount the new root or connect, so neither is waited for.
 func clientWaits(r ca.Rotation, f Fleet) []Wait {
-	pods := make(map[string]string, len(f.Pods))
+	pods := make(map[string]fleet.Pod, len(f.Pods))
 	for _, p := range f.Pods {
-		pods[p.UID] = p.Name
+		pods[p.UID] = p
 	}
 	var out []Wait
-	add := func(name string, c fleet.Proxy) {
+	add := func(pod fleet.Pod, c fleet.Proxy) {
 		reason, p := clientLag(r, c.Status)
 		if reason == "" {
 			return
@@ -104,18 +105,20 @@ func clientWaits(r ca.Rotation, f Fleet) []Wait {
 		if !c.Connected {
 			reason, p = "is not connected", unobserved
 		}
-		out = append(out, Wait{Kind: KindClient, Name: name, Reason: reason, priority: p})
+		if p != unobserved || !slices.Contains(f.StaleBundles, pod.Namespace) {
+			out = append(out, Wait{Kind: KindClient, Name: cmp.Or(pod.Name, c.ID), Reason: reason, priority: p})
+		}
 	}
 	seen := map[string]bool{}
 	for _, c := range f.Clients {
-		if name, exists := pods[c.PodUID]; exists || c.Connected {
+		if pod, exists := pods[c.PodUID]; exists || c.Connected {
 			seen[c.PodUID] = true
-			add(cmp.Or(name, c.ID), c)
+			add(pod, c)
 		}
 	}
 	for _, p := range f.Pods {
 		if !seen[p.UID] {
-			add(p.Name, fleet.Proxy{})
+			add(p, fleet.Proxy{})
 		}
 	}
 	return out

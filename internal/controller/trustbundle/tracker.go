@@ -4,6 +4,7 @@
 package trustbundle
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -18,9 +19,15 @@ import (
 // Name is the name of the trust bundle ConfigMap in every namespace.
 const Name = cakube.BundleName
 
-// ConflictMessage explains the effect of a ConfigMap with that name that Aether did not create.
-const ConflictMessage = "ConfigMap " + Name + " was not created by Aether and will not be updated. " +
-	"Dedicated proxies in this namespace trust its contents, so new ones cannot connect. Delete it and Aether will recreate it"
+// Explain returns the effect and the fix of an error that keeps a namespace's trust bundle from being maintained.
+func Explain(err error) string {
+	if errors.Is(err, cakube.ErrNotManaged) {
+		return "ConfigMap " + Name + " was not created by Aether and will not be updated. " +
+			"Dedicated proxies in this namespace trust its contents, so new ones cannot connect. Delete it and Aether will recreate it"
+	}
+	return err.Error() + ". New dedicated proxies in this namespace need the current ConfigMap to connect. " +
+		"Let the namespace's quota, admission policies and RBAC allow the request, or delete the ConfigMap if it is immutable"
+}
 
 // Gateways reports where dedicated Gateways exist.
 type Gateways interface {

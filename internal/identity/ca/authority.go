@@ -50,6 +50,7 @@ type Config struct {
 	BundleRefresh time.Duration         // longest time until pods see a published trust bundle; default 3m
 	Poll          time.Duration         // interval between reads of the store, halved during a rotation; default 2s
 	OnFault       func(error)           // called by Run with each new value of Fault; must not block
+	OnRestored    func(note string)     // called after the CA in use was written over a deleted or retired one; must not block
 	Now           func() time.Time      // default time.Now
 	Log           *slog.Logger          // default: none
 	Registerer    prometheus.Registerer // default: no metrics
@@ -70,9 +71,10 @@ type Authority struct {
 	fault     error                          // error from the last refresh, if any
 	servers   map[svid.ID]*serverCertificate // one entry per listener ID; never removed
 
-	storage sync.Mutex // held while using the stores; guards the fields below; acquired before mu
-	stored  *stored    // last known good content of the Store; nil until one is loaded
-	record  Record     // as last read
+	storage     sync.Mutex // held while using the stores; guards the fields below; acquired before mu
+	stored      *stored    // last known good content of the Store; nil until one is loaded
+	record      Record     // as last read
+	absentSince time.Time  // when the Store was first found empty; zero while it has a CA
 }
 
 // New returns an authority that can sign once Run has loaded or created a CA.
@@ -196,18 +198,19 @@ func (a *Authority) reload(ctx context.Context) error {
 	if err := cmp.Or(materialErr, recordErr); err != nil {
 		return err
 	}
-	if recorded == nil && s.rotating() || recorded != nil && recorded.Serial < s.Serial {
+	if recorded == nil && (s.rotating() || len(s.Retired) > 0) || recorded != nil && recorded.Serial < s.Serial {
 		return a.save(ctx, s)
 	}
 	return nil
 }
 
-// reloadMaterial updates stored if the Store has a valid CA.
+// reloadMaterial updates stored if the Store has a valid CA that was not retired.
 func (a *Authority) reloadMaterial(ctx context.Context) error {
 	m, err := a.load(ctx)
 	if err != nil {
 		return err
 	}
+	a.absentSince = time.Time{}
 	if a.stored != nil && m.Equal(a.stored.material) {
 		a.stored.material = m // the version or the request may differ
 		return nil
@@ -216,6 +219,9 @@ func (a *Authority) reloadMaterial(ctx context.Context) error {
 	s, err := parseMaterial(m, a.cfg.TrustDomain, now)
 	if err != nil {
 		return err
+	}
+	if retired := a.retiredIn(s); retired != nil {
+		return a.replaceRetired(ctx, m.Version, retired)
 	}
 	if err := s.target().checkExpiry(now); err != nil && a.stored != nil && !a.stored.target().expired(now) {
 		return err
@@ -231,8 +237,11 @@ func (a *Authority) reloadMaterial(ctx context.Context) error {
 // If replicas race to create it, the first wins and the others load that CA.
 func (a *Authority) load(ctx context.Context) (Material, error) {
 	m, err := a.cfg.Store.Load(ctx)
-	if !errors.Is(err, ErrAbsent) || a.stored != nil {
+	if !errors.Is(err, ErrAbsent) {
 		return m, err
+	}
+	if a.stored != nil {
+		return a.restoreDeleted(ctx, err)
 	}
 	m, err = create(a.cfg.TrustDomain, a.cfg.Lifetime, a.cfg.Now())
 	if err != nil {

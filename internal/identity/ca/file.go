@@ -125,7 +125,7 @@ func (s FileStore) completeUpdate() error {
 	return os.Remove(pending)
 }
 
-// Create creates the directory with mode 0700 and both files with mode 0600.
+// Create creates the directory with mode 0700 and the files with mode 0600.
 func (s FileStore) Create(_ context.Context, m Material) (err error) {
 	parent := filepath.Dir(filepath.Clean(s.Dir))
 	tmp, err := os.MkdirTemp(parent, "."+filepath.Base(s.Dir)+".*") // mode 0700
@@ -133,8 +133,11 @@ func (s FileStore) Create(_ context.Context, m Material) (err error) {
 		return fmt.Errorf("create CA: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(tmp) }() // no-op after a successful rename
-	for name, data := range map[string][]byte{certFile: m.Cert, keyFile: m.Key} {
-		if err := atomicfile.Write(filepath.Join(tmp, name), data, 0o600); err != nil {
+	for name, data := range m.Entries() {
+		if len(*data) == 0 {
+			continue
+		}
+		if err := atomicfile.Write(filepath.Join(tmp, name), *data, 0o600); err != nil {
 			return fmt.Errorf("create CA: %w", err)
 		}
 	}

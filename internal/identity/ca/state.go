@@ -47,8 +47,8 @@ type state struct {
 	Previous []*certificates `json:"previous,omitempty"` // CAs that are still trusted, oldest first
 	Signer   string          `json:"signer"`             // ID of the CA that signs SVIDs
 	Server   string          `json:"server"`             // ID of the CA that signs server certificates
-	// Retired lists the IDs of earlier CAs. It distinguishes a record that has retired a CA from one whose
-	// writer never knew that CA.
+	// Retired lists the IDs of earlier CAs, which are never loaded again. It also distinguishes a record that
+	// has retired a CA from one whose writer never knew that CA.
 	Retired []string `json:"retired,omitempty"`
 	Cuts    []Cut    `json:"cuts,omitempty"` // steps cut short in the current or last rotation
 }
@@ -90,7 +90,6 @@ func (s state) follow(stored *stored, recorded *state, now time.Time) state {
 // begin starts a rotation to target. The issuers stay as they are, also if a rotation is in progress.
 func (s state) begin(target *certificates, now time.Time) state {
 	s.Previous = slices.DeleteFunc(s.trusted(), func(c *certificates) bool { return c.id == target.id })
-	s.Retired = slices.DeleteFunc(slices.Clone(s.Retired), func(id string) bool { return id == target.id })
 	if len(s.Previous) > maxPrevious {
 		n := slices.IndexFunc(s.Previous, func(c *certificates) bool { return c.id != s.Signer && c.id != s.Server })
 		s.Retired = appendRetired(s.Retired, s.Previous[n])

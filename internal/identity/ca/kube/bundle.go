@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -17,6 +18,9 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
+// ErrNotManaged means that another owner's ConfigMap has the bundle's name but different content.
+var ErrNotManaged = errors.New("the ConfigMap was not created by Aether")
+
 // Bundle is a ca.Publisher that maintains a trust bundle ConfigMap in every namespace that needs one,
 // and reverts changes made by others.
 type Bundle struct {
@@ -24,10 +28,10 @@ type Bundle struct {
 	home       string
 	namespaces func() []string
 	obsolete   func() []string
-	onConflict func([]string)
+	onProblems func(map[string]error)
 
-	mu        sync.Mutex // guards conflicts
-	conflicts []string   // namespaces last passed to onConflict
+	mu       sync.Mutex       // guards problems
+	problems map[string]error // as last passed to onProblems
 }
 
 // BundleConfig configures a Bundle.
@@ -36,9 +40,10 @@ type BundleConfig struct {
 	ReleaseNamespace   string          // optional namespace in which the ConfigMap is overwritten regardless of its owner
 	Namespaces         func() []string // required; returns the namespaces that need the bundle
 	ObsoleteNamespaces func() []string // optional; returns the namespaces to remove the bundle from
-	// OnConflict, if set, receives the sorted namespaces in which another owner's ConfigMap has the
-	// bundle's name but different content. It is called only when that list changes.
-	OnConflict func(namespaces []string)
+	// OnProblems, if set, receives by namespace why a ConfigMap outside the release namespace cannot be
+	// maintained: ErrNotManaged, or the API server's refusal. It is called only when they change, and must
+	// not modify the map.
+	OnProblems func(map[string]error)
 }
 
 // NewBundle validates c and returns a Bundle. It does not contact the API server.
@@ -49,63 +54,81 @@ func NewBundle(c BundleConfig) (*Bundle, error) {
 	if c.ObsoleteNamespaces == nil {
 		c.ObsoleteNamespaces = func() []string { return nil }
 	}
-	if c.OnConflict == nil {
-		c.OnConflict = func([]string) {}
+	if c.OnProblems == nil {
+		c.OnProblems = func(map[string]error) {}
 	}
 	client, err := newClient(c.Client)
 	if err != nil {
 		return nil, err
 	}
-	return &Bundle{client: client, home: c.ReleaseNamespace, namespaces: c.Namespaces, obsolete: c.ObsoleteNamespaces, onConflict: c.OnConflict}, nil
+	return &Bundle{client: client, home: c.ReleaseNamespace, namespaces: c.Namespaces, obsolete: c.ObsoleteNamespaces, onProblems: c.OnProblems}, nil
 }
 
 // Publish implements ca.Publisher. It does not write ConfigMaps that are up to date or belong to
-// another owner. An error in one namespace does not affect the others, and terminating namespaces are
-// ignored.
+// another owner, and ignores terminating namespaces. A refusal outside the release namespace goes to
+// OnProblems and is no error, because a tenant can cause it.
 func (b *Bundle) Publish(ctx context.Context, roots svid.Bundle) error {
 	want := string(roots.PEM())
 	var errs []error
-	var conflicts []string
-	for _, ns := range slices.Compact(slices.Sorted(slices.Values(b.namespaces()))) {
-		conflict, err := b.publish(ctx, ns, want)
-		if err != nil {
+	problems := map[string]error{}
+	record := func(ns string, err error) {
+		switch {
+		case err == nil:
+		case ns != b.home && isRefusal(err):
+			problems[ns] = err
+		default:
 			errs = append(errs, err)
 		}
-		if conflict {
-			conflicts = append(conflicts, ns)
-		}
 	}
-	b.reportConflicts(conflicts)
+	for _, ns := range slices.Compact(slices.Sorted(slices.Values(b.namespaces()))) {
+		record(ns, b.publish(ctx, ns, want))
+	}
 	for _, ns := range b.obsolete() {
-		if err := b.remove(ctx, ns); err != nil {
-			errs = append(errs, fmt.Errorf("remove ConfigMap %s/%s: %w", ns, BundleName, err))
-		}
+		record(ns, b.remove(ctx, ns))
 	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	b.report(problems)
 	return errors.Join(errs...)
 }
 
-// publish writes the bundle to one namespace, or reports a conflict with another owner's ConfigMap.
-func (b *Bundle) publish(ctx context.Context, ns, want string) (conflict bool, err error) {
-	maps := b.client.ConfigMaps(ns)
+// StaleNamespaces returns the namespaces with a problem, whose pods may never mount the current roots.
+func (b *Bundle) StaleNamespaces() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Sorted(maps.Keys(b.problems))
+}
+
+// errRead marks the failure to read a ConfigMap.
+var errRead = errors.New("read ConfigMap")
+
+// isRefusal reports whether an error is specific to its namespace. Quota and admission can fail a write
+// with any status or a timeout, but only RBAC rejects a read.
+func isRefusal(err error) bool { return !errors.Is(err, errRead) || apierrors.IsForbidden(err) }
+
+// publish writes the bundle to one namespace.
+func (b *Bundle) publish(ctx context.Context, ns, want string) error {
+	client := b.client.ConfigMaps(ns)
 	apply := coreac.ConfigMap(BundleName, ns).WithLabels(map[string]string{managedByLabel: fieldManager}).WithData(map[string]string{BundleKey: want})
-	now, err := maps.Get(ctx, BundleName, metav1.GetOptions{})
+	now, err := client.Get(ctx, BundleName, metav1.GetOptions{})
 	missing := apierrors.IsNotFound(err)
 	switch {
 	case missing: // apply without force, so that a concurrently created ConfigMap is not taken over
 	case err != nil:
-		return false, fmt.Errorf("read ConfigMap %s/%s: %w", ns, BundleName, err)
+		return fmt.Errorf("%w %s/%s: %w", errRead, ns, BundleName, err)
 	case now.Data[BundleKey] == want && (hasManagedLabel(now) || !isManaged(now)):
-		return false, nil
+		return nil
 	case ns != b.home && !isManaged(now):
-		return true, nil
+		return ErrNotManaged
 	default:
 		apply.WithUID(now.UID)
 	}
-	_, err = maps.Apply(ctx, apply, metav1.ApplyOptions{FieldManager: fieldManager, Force: !missing})
+	_, err = client.Apply(ctx, apply, metav1.ApplyOptions{FieldManager: fieldManager, Force: !missing})
 	if err != nil && !isNamespaceGone(err) {
-		return false, fmt.Errorf("write ConfigMap %s/%s: %w", ns, BundleName, err)
+		return fmt.Errorf("write ConfigMap %s/%s: %w", ns, BundleName, err)
 	}
-	return false, nil
+	return nil
 }
 
 // isManaged reports whether a ConfigMap has the controller's managed-by label or any field owned by
@@ -117,12 +140,12 @@ func isManaged(m *corev1.ConfigMap) bool {
 
 func hasManagedLabel(m *corev1.ConfigMap) bool { return m.Labels[managedByLabel] == fieldManager }
 
-func (b *Bundle) reportConflicts(conflicts []string) {
+func (b *Bundle) report(problems map[string]error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !slices.Equal(conflicts, b.conflicts) {
-		b.conflicts = conflicts
-		b.onConflict(conflicts)
+	if !maps.EqualFunc(problems, b.problems, func(x, y error) bool { return x.Error() == y.Error() }) {
+		b.problems = problems
+		b.onProblems(problems)
 	}
 }
 
@@ -133,19 +156,19 @@ func isNamespaceGone(err error) bool {
 
 // remove deletes the bundle ConfigMap from a namespace if it has the controller's managed-by label.
 func (b *Bundle) remove(ctx context.Context, ns string) error {
-	maps := b.client.ConfigMaps(ns)
-	now, err := maps.Get(ctx, BundleName, metav1.GetOptions{})
+	client := b.client.ConfigMaps(ns)
+	now, err := client.Get(ctx, BundleName, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil
 	case err != nil:
-		return err
+		return fmt.Errorf("%w %s/%s: %w", errRead, ns, BundleName, err)
 	case !hasManagedLabel(now):
 		return nil
 	}
-	err = maps.Delete(ctx, BundleName, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &now.UID}})
-	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) { // deleted or replaced; the next Publish checks again
+	err = client.Delete(ctx, BundleName, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &now.UID}})
+	if err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err) { // if it was replaced, the next Publish checks again
 		return nil
 	}
-	return err
+	return fmt.Errorf("remove ConfigMap %s/%s: %w", ns, BundleName, err)
 }

@@ -3,6 +3,7 @@ package kube_test
 import (
 	"crypto/x509"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -72,7 +73,7 @@ func TestUnmanagedConfigMapIsNotOverwritten(t *testing.T) {
 	var reported [][]string
 	bundle, err := kube.NewBundle(kube.BundleConfig{
 		Client: &rest.Config{Host: server.URL}, ReleaseNamespace: "release", Namespaces: func() []string { return names },
-		OnConflict: func(in []string) { reported = append(reported, in) },
+		OnProblems: func(in map[string]error) { reported = append(reported, slices.Sorted(maps.Keys(in))) },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -95,5 +96,8 @@ func TestUnmanagedConfigMapIsNotOverwritten(t *testing.T) {
 	}
 	if diff := cmp.Diff([][]string{{"foreign", "foreign-2"}, {"foreign-2"}}, reported); diff != "" {
 		t.Errorf("reported conflicts (-want +got):\n%s", diff)
+	}
+	if got := bundle.StaleNamespaces(); !slices.Equal(got, []string{"foreign-2"}) {
+		t.Errorf("stale namespaces: %v", got)
 	}
 }

@@ -123,11 +123,20 @@ func (s *Secret) Create(ctx context.Context, m ca.Material) error {
 	if s.external {
 		return ErrExternal
 	}
-	_, err := s.secrets.Create(ctx, &corev1.Secret{
+	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: s.name, Labels: map[string]string{managedByLabel: fieldManager}},
 		Type:       corev1.SecretTypeTLS,
-		Data:       map[string][]byte{corev1.TLSCertKey: m.Cert, corev1.TLSPrivateKeyKey: m.Key},
-	}, metav1.CreateOptions{FieldManager: fieldManager})
+		Data:       map[string][]byte{},
+	}
+	for name, value := range m.Entries() {
+		if len(*value) > 0 {
+			secret.Data[name] = *value
+		}
+	}
+	if len(m.Request) > 0 {
+		secret.Annotations = map[string]string{RequestAnnotation: string(m.Request)}
+	}
+	_, err := s.secrets.Create(ctx, secret, metav1.CreateOptions{FieldManager: fieldManager})
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		return fmt.Errorf("Secret %s: %w", s.name, ca.ErrExists)
