@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"errors"
 
 	"k8s.io/apimachinery/pkg/types"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -22,7 +23,6 @@ import (
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/kube/election"
 	"aether.io/aether/internal/kube/event"
-	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/object"
 	routingworkload "aether.io/aether/internal/routing/workload"
 	"aether.io/aether/internal/source"
@@ -54,7 +54,6 @@ type cluster struct {
 
 	projection *projection.Engine
 	lastGood   *lastgood.Store
-	restored   relist.Trigger
 }
 
 func (c *controller) setupCluster() error {
@@ -108,7 +107,7 @@ func (k *cluster) setupSource() error {
 		return err
 	}
 	k.platform.statusSink = leaderSink{sink, k.term}
-	k.restored = objects.Restored
+	k.platform.restored = objects.Restored
 	k.platform.sourceError = objects.CheckSynced
 	k.platform.watch = func(ctx context.Context, apply batchFunc) error {
 		return objects.Run(ctx, func(ctx context.Context, b source.Batch) error {
@@ -130,13 +129,7 @@ func (k *cluster) setupCAStorage() error {
 		Client: k.client, ReleaseNamespace: namespace,
 		Namespaces:         func() []string { return k.bundles.Needed() },
 		ObsoleteNamespaces: k.obsoleteBundles,
-		OnConflict: func(namespaces []string) {
-			for _, ns := range k.problems.SetTrustConflicts(namespaces) {
-				for _, gw := range k.pipeline.DedicatedIn(ns) {
-					k.events.Warn(event.Regarding(gw), events.ReasonTrustConflict, trustbundle.ConflictMessage)
-				}
-			}
-		},
+		OnProblems:         k.reportTrustProblems,
 	})
 	if err != nil {
 		return err
@@ -146,9 +139,23 @@ func (k *cluster) setupCAStorage() error {
 	if !cfg.ExternalCA {
 		k.platform.caUpdater = secret
 	}
+	k.platform.staleBundles = bundle.StaleNamespaces
 	k.platform.caPublisher = leaderPublisher{bundle, k.term}
 	k.platform.caRecords, err = cakube.NewRecords(k.client, namespace)
 	return err
+}
+
+// reportTrustProblems tells the dedicated Gateways of a namespace why their trust bundle is not maintained.
+func (k *cluster) reportTrustProblems(problems map[string]error) {
+	for _, ns := range k.problems.SetTrustProblems(problems) {
+		reason := events.ReasonTrustRefused
+		if errors.Is(problems[ns], cakube.ErrNotManaged) {
+			reason = events.ReasonTrustConflict
+		}
+		for _, gw := range k.pipeline.DedicatedIn(ns) {
+			k.events.Warn(event.Regarding(gw), reason, trustbundle.Explain(problems[ns]))
+		}
+	}
 }
 
 // setupPods creates the components that authenticate and watch proxy pods, and that write the
@@ -168,7 +175,7 @@ func (k *cluster) setupPods() (err error) {
 		}
 	}
 	pods, err := proxypod.New(proxypod.Config{
-		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces, Restored: k.restored,
+		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: k.cfg.Cluster.Namespaces, Restored: k.platform.restored,
 		Shared: k.cfg.Cluster.SharedProxySelector, Dedicated: workload.AllPods, Agents: agents, Registrars: registrars,
 		Owned:   func(ctx context.Context, w svid.Workload) error { return k.accounts.Owned(ctx, w) },
 		Changed: func() { k.statuses.ProxiesChanged() },
@@ -195,7 +202,7 @@ func (k *cluster) setupStartupTaint() error {
 		return err
 	}
 	remover, err := startuptaint.New(startuptaint.Config{
-		Client: client, Key: cfg.StartupTaint, Namespace: k.cfg.ReleaseNamespace, Agents: cfg.AgentSelector, Restored: k.restored, Log: k.cfg.Log,
+		Client: client, Key: cfg.StartupTaint, Namespace: k.cfg.ReleaseNamespace, Agents: cfg.AgentSelector, Restored: k.platform.restored, Log: k.cfg.Log,
 	})
 	if err != nil {
 		return err

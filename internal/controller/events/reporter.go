@@ -28,6 +28,7 @@ const (
 	ReasonDenialWarning     = "DenialWarning"
 	ReasonQuarantined       = "Quarantined"
 	ReasonTrustConflict     = "TrustBundleNotOurs"
+	ReasonTrustRefused      = "TrustBundleRefused"
 	ReasonReleasesOverlap   = "ReleasesOverlap"
 	ReasonMeshQuotaExceeded = "MeshQuotaExceeded"
 	ReasonInvalid           = configv1.MeshConfigReasonInvalidConfig
