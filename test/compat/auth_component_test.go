@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
@@ -68,7 +69,9 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 	}
 
 	install(programs.Dir(t), "aether-controller")
-	must.Get(in.Signal("controller", syscall.SIGTERM))(t)
+	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
+	// The released controller would serve the route without its policy.
+	wait.For(t, "the released controller exits", func() error { return wait.Expect(!instance.Alive(old), "process %d runs", old) }, patiently)
 	s.addRoute(t, in, "after-upgrade")
 	must.Get(in.Write("admin.yaml", protectedRoute))(t)
 	wait.For(t, "the policy applies", func() error {

@@ -329,7 +329,7 @@ func (r *rig) leaveAndRejoin(t *testing.T) {
 	call := func(client *http.Client, address string) func() error {
 		return func() error { _, err := get(client, address); return err }
 	}
-	tunnel := clientIn(r.client, true) // its TCP connection goes through Envoy until the client closes it
+	tunnel := onOneConnection(t, r.client) // its TCP connection goes through Envoy until the client closes it
 	stop := r.sustain(t, call(clientIn(r.client, false), serviceAddress()), call(clientIn(r.client, true), serviceAddress()),
 		call(clientIn(r.client, false), addressOf(r.web, appPort)))
 	stopTunnel := r.sustain(t, call(tunnel, addressOf(r.web, probePort)))

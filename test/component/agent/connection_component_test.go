@@ -26,12 +26,15 @@ type oneConnection struct {
 
 func onOneConnection(t *testing.T, pod *netns.Pod) *http.Client {
 	c := &oneConnection{pod: pod}
-	t.Cleanup(func() {
-		if c.conn != nil {
-			_ = c.conn.Close()
-		}
-	})
+	t.Cleanup(c.CloseIdleConnections)
 	return &http.Client{Transport: c}
+}
+
+// CloseIdleConnections is called by the method of http.Client.
+func (c *oneConnection) CloseIdleConnections() {
+	if c.conn != nil {
+		_ = c.conn.Close()
+	}
 }
 
 func (c *oneConnection) RoundTrip(req *http.Request) (*http.Response, error) {
