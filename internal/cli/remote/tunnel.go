@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,7 +111,7 @@ func open(tunnel httpstream.Connection, port uint16) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the port-forward data stream: %w", err)
 	}
-	c := &conn{Stream: data, tunnel: tunnel, remoteErr: make(chan error, 1)}
+	c := &conn{Stream: data, tunnel: tunnel, ended: make(chan struct{})}
 	go c.watchErrors(errorStream)
 	return c, nil
 }
@@ -120,7 +121,8 @@ func open(tunnel httpstream.Connection, port uint16) (net.Conn, error) {
 type conn struct {
 	httpstream.Stream
 	tunnel    httpstream.Connection
-	remoteErr chan error // receives at most one error from the kubelet, then closes
+	ended     chan struct{} // closed when the error stream has ended
+	remoteErr error         // the kubelet's error, if any; set before ended is closed
 }
 
 // maxErrorBytes limits how much of the error stream is read.
@@ -128,24 +130,35 @@ const maxErrorBytes = 4096
 
 // watchErrors reads the error stream. It returns when the tunnel closes, at the latest.
 func (c *conn) watchErrors(errorStream io.Reader) {
-	defer close(c.remoteErr)
+	defer close(c.ended)
 	if text, _ := io.ReadAll(io.LimitReader(errorStream, maxErrorBytes)); len(text) > 0 {
-		c.remoteErr <- fmt.Errorf("port forwarding failed on the pod's node: %s", text)
+		c.remoteErr = fmt.Errorf("port forwarding failed on the pod's node: %s", text)
 		_ = c.tunnel.Close() // no data will follow
 	}
 }
 
-// Read implements net.Conn. When the data stream ends, it waits for the error stream to close and
-// returns the kubelet's error, if any.
+// cause waits for the error stream to end, and returns the kubelet's error in place of err if there is one.
+func (c *conn) cause(err error) error {
+	<-c.ended
+	return cmp.Or(c.remoteErr, err)
+}
+
+// Read implements net.Conn.
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Stream.Read(p)
 	if err == nil || n > 0 {
 		return n, err
 	}
-	if remoteErr, ok := <-c.remoteErr; ok {
-		return 0, remoteErr
+	return 0, c.cause(err)
+}
+
+// Write implements net.Conn.
+func (c *conn) Write(p []byte) (int, error) {
+	n, err := c.Stream.Write(p)
+	if err != nil {
+		err = c.cause(err)
 	}
-	return 0, err
+	return n, err
 }
 
 // Close closes the tunnel.
