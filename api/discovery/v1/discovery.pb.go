@@ -422,6 +422,103 @@ func (*ReportWorkloadResponse) Descriptor() ([]byte, []int) {
 	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{6}
 }
 
+type WarnWorkloadRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pod   *PodRef                `protobuf:"bytes,1,opt,name=pod,proto3" json:"pod,omitempty"`
+	// The reason of the Event. The controller rejects one that it does not know.
+	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WarnWorkloadRequest) Reset() {
+	*x = WarnWorkloadRequest{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WarnWorkloadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WarnWorkloadRequest) ProtoMessage() {}
+
+func (x *WarnWorkloadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WarnWorkloadRequest.ProtoReflect.Descriptor instead.
+func (*WarnWorkloadRequest) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *WarnWorkloadRequest) GetPod() *PodRef {
+	if x != nil {
+		return x.Pod
+	}
+	return nil
+}
+
+func (x *WarnWorkloadRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *WarnWorkloadRequest) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+type WarnWorkloadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WarnWorkloadResponse) Reset() {
+	*x = WarnWorkloadResponse{}
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WarnWorkloadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WarnWorkloadResponse) ProtoMessage() {}
+
+func (x *WarnWorkloadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WarnWorkloadResponse.ProtoReflect.Descriptor instead.
+func (*WarnWorkloadResponse) Descriptor() ([]byte, []int) {
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{8}
+}
+
 type ClientMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Message:
@@ -438,7 +535,7 @@ type ClientMessage struct {
 
 func (x *ClientMessage) Reset() {
 	*x = ClientMessage{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[7]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +547,7 @@ func (x *ClientMessage) String() string {
 func (*ClientMessage) ProtoMessage() {}
 
 func (x *ClientMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[7]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +560,7 @@ func (x *ClientMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientMessage.ProtoReflect.Descriptor instead.
 func (*ClientMessage) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{7}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ClientMessage) GetMessage() isClientMessage_Message {
@@ -567,7 +664,7 @@ type ServerMessage struct {
 
 func (x *ServerMessage) Reset() {
 	*x = ServerMessage{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[8]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -579,7 +676,7 @@ func (x *ServerMessage) String() string {
 func (*ServerMessage) ProtoMessage() {}
 
 func (x *ServerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[8]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -592,7 +689,7 @@ func (x *ServerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerMessage.ProtoReflect.Descriptor instead.
 func (*ServerMessage) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{8}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ServerMessage) GetMessage() isServerMessage_Message {
@@ -688,7 +785,7 @@ type Subscribe struct {
 
 func (x *Subscribe) Reset() {
 	*x = Subscribe{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[9]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +797,7 @@ func (x *Subscribe) String() string {
 func (*Subscribe) ProtoMessage() {}
 
 func (x *Subscribe) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[9]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +810,7 @@ func (x *Subscribe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscribe.ProtoReflect.Descriptor instead.
 func (*Subscribe) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{9}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Subscribe) GetNodeId() string {
@@ -789,7 +886,7 @@ type Scope struct {
 
 func (x *Scope) Reset() {
 	*x = Scope{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[10]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +898,7 @@ func (x *Scope) String() string {
 func (*Scope) ProtoMessage() {}
 
 func (x *Scope) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[10]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +911,7 @@ func (x *Scope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scope.ProtoReflect.Descriptor instead.
 func (*Scope) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Scope) GetScope() isScope_Scope {
@@ -928,7 +1025,7 @@ type BuildInfo struct {
 
 func (x *BuildInfo) Reset() {
 	*x = BuildInfo{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[11]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -940,7 +1037,7 @@ func (x *BuildInfo) String() string {
 func (*BuildInfo) ProtoMessage() {}
 
 func (x *BuildInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[11]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -953,7 +1050,7 @@ func (x *BuildInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildInfo.ProtoReflect.Descriptor instead.
 func (*BuildInfo) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{11}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BuildInfo) GetVersion() string {
@@ -984,7 +1081,7 @@ type Watermark struct {
 
 func (x *Watermark) Reset() {
 	*x = Watermark{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[12]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1093,7 @@ func (x *Watermark) String() string {
 func (*Watermark) ProtoMessage() {}
 
 func (x *Watermark) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[12]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1106,7 @@ func (x *Watermark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Watermark.ProtoReflect.Descriptor instead.
 func (*Watermark) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Watermark) GetEpoch() uint64 {
@@ -1036,7 +1133,7 @@ type ResourceName struct {
 
 func (x *ResourceName) Reset() {
 	*x = ResourceName{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[13]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1048,7 +1145,7 @@ func (x *ResourceName) String() string {
 func (*ResourceName) ProtoMessage() {}
 
 func (x *ResourceName) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[13]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1061,7 +1158,7 @@ func (x *ResourceName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResourceName.ProtoReflect.Descriptor instead.
 func (*ResourceName) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{13}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ResourceName) GetTypeUrl() string {
@@ -1090,7 +1187,7 @@ type ResourceRef struct {
 
 func (x *ResourceRef) Reset() {
 	*x = ResourceRef{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[14]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1199,7 @@ func (x *ResourceRef) String() string {
 func (*ResourceRef) ProtoMessage() {}
 
 func (x *ResourceRef) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[14]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1212,7 @@ func (x *ResourceRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResourceRef.ProtoReflect.Descriptor instead.
 func (*ResourceRef) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{14}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ResourceRef) GetTypeUrl() string {
@@ -1159,7 +1256,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[15]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1268,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[15]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1281,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{15}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Snapshot) GetVersion() string {
@@ -1254,7 +1351,7 @@ type Resource struct {
 
 func (x *Resource) Reset() {
 	*x = Resource{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[16]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1266,7 +1363,7 @@ func (x *Resource) String() string {
 func (*Resource) ProtoMessage() {}
 
 func (x *Resource) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[16]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1279,7 +1376,7 @@ func (x *Resource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resource.ProtoReflect.Descriptor instead.
 func (*Resource) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{16}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Resource) GetTypeUrl() string {
@@ -1334,7 +1431,7 @@ type InventoryRequest struct {
 
 func (x *InventoryRequest) Reset() {
 	*x = InventoryRequest{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[17]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1346,7 +1443,7 @@ func (x *InventoryRequest) String() string {
 func (*InventoryRequest) ProtoMessage() {}
 
 func (x *InventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[17]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1359,7 +1456,7 @@ func (x *InventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InventoryRequest.ProtoReflect.Descriptor instead.
 func (*InventoryRequest) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{17}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{19}
 }
 
 type Inventory struct {
@@ -1372,7 +1469,7 @@ type Inventory struct {
 
 func (x *Inventory) Reset() {
 	*x = Inventory{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[18]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1481,7 @@ func (x *Inventory) String() string {
 func (*Inventory) ProtoMessage() {}
 
 func (x *Inventory) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[18]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1494,7 @@ func (x *Inventory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Inventory.ProtoReflect.Descriptor instead.
 func (*Inventory) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{18}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Inventory) GetResources() []*ResourceRef {
@@ -1428,7 +1525,7 @@ type Ack struct {
 
 func (x *Ack) Reset() {
 	*x = Ack{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[19]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1537,7 @@ func (x *Ack) String() string {
 func (*Ack) ProtoMessage() {}
 
 func (x *Ack) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[19]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1550,7 @@ func (x *Ack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ack.ProtoReflect.Descriptor instead.
 func (*Ack) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{19}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Ack) GetVersion() string {
@@ -1492,7 +1589,7 @@ type Nack struct {
 
 func (x *Nack) Reset() {
 	*x = Nack{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[20]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1504,7 +1601,7 @@ func (x *Nack) String() string {
 func (*Nack) ProtoMessage() {}
 
 func (x *Nack) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[20]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1517,7 +1614,7 @@ func (x *Nack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Nack.ProtoReflect.Descriptor instead.
 func (*Nack) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{20}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Nack) GetVersion() string {
@@ -1560,7 +1657,7 @@ type ResourceError struct {
 
 func (x *ResourceError) Reset() {
 	*x = ResourceError{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[21]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1669,7 @@ func (x *ResourceError) String() string {
 func (*ResourceError) ProtoMessage() {}
 
 func (x *ResourceError) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[21]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1682,7 @@ func (x *ResourceError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResourceError.ProtoReflect.Descriptor instead.
 func (*ResourceError) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{21}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ResourceError) GetTypeUrl() string {
@@ -1636,7 +1733,7 @@ type NodeStatus struct {
 
 func (x *NodeStatus) Reset() {
 	*x = NodeStatus{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[22]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1648,7 +1745,7 @@ func (x *NodeStatus) String() string {
 func (*NodeStatus) ProtoMessage() {}
 
 func (x *NodeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[22]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1661,7 +1758,7 @@ func (x *NodeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatus.ProtoReflect.Descriptor instead.
 func (*NodeStatus) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{22}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *NodeStatus) GetBoundPorts() []uint32 {
@@ -1739,7 +1836,7 @@ type Check struct {
 
 func (x *Check) Reset() {
 	*x = Check{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[23]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1751,7 +1848,7 @@ func (x *Check) String() string {
 func (*Check) ProtoMessage() {}
 
 func (x *Check) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[23]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1764,7 +1861,7 @@ func (x *Check) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Check.ProtoReflect.Descriptor instead.
 func (*Check) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{23}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Check) GetName() string {
@@ -1806,7 +1903,7 @@ type Renew struct {
 
 func (x *Renew) Reset() {
 	*x = Renew{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[24]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1818,7 +1915,7 @@ func (x *Renew) String() string {
 func (*Renew) ProtoMessage() {}
 
 func (x *Renew) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[24]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1831,7 +1928,7 @@ func (x *Renew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renew.ProtoReflect.Descriptor instead.
 func (*Renew) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{24}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Renew) GetReason() string {
@@ -1854,7 +1951,7 @@ type Goodbye struct {
 
 func (x *Goodbye) Reset() {
 	*x = Goodbye{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[25]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +1963,7 @@ func (x *Goodbye) String() string {
 func (*Goodbye) ProtoMessage() {}
 
 func (x *Goodbye) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[25]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +1976,7 @@ func (x *Goodbye) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goodbye.ProtoReflect.Descriptor instead.
 func (*Goodbye) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{25}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Goodbye) GetReason() string {
@@ -1907,7 +2004,7 @@ type TrustBundle struct {
 
 func (x *TrustBundle) Reset() {
 	*x = TrustBundle{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[26]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2016,7 @@ func (x *TrustBundle) String() string {
 func (*TrustBundle) ProtoMessage() {}
 
 func (x *TrustBundle) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[26]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2029,7 @@ func (x *TrustBundle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustBundle.ProtoReflect.Descriptor instead.
 func (*TrustBundle) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{26}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TrustBundle) GetRootsDer() [][]byte {
@@ -1956,7 +2053,7 @@ type DenialList struct {
 
 func (x *DenialList) Reset() {
 	*x = DenialList{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1968,7 +2065,7 @@ func (x *DenialList) String() string {
 func (*DenialList) ProtoMessage() {}
 
 func (x *DenialList) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[27]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1981,7 +2078,7 @@ func (x *DenialList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialList.ProtoReflect.Descriptor instead.
 func (*DenialList) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{27}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DenialList) GetSpiffeIds() []string {
@@ -2015,7 +2112,7 @@ type RosterRequest struct {
 
 func (x *RosterRequest) Reset() {
 	*x = RosterRequest{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2027,7 +2124,7 @@ func (x *RosterRequest) String() string {
 func (*RosterRequest) ProtoMessage() {}
 
 func (x *RosterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[28]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2040,7 +2137,7 @@ func (x *RosterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterRequest.ProtoReflect.Descriptor instead.
 func (*RosterRequest) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{28}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RosterRequest) GetReplica() string {
@@ -2065,7 +2162,7 @@ type RosterUpdate struct {
 
 func (x *RosterUpdate) Reset() {
 	*x = RosterUpdate{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2077,7 +2174,7 @@ func (x *RosterUpdate) String() string {
 func (*RosterUpdate) ProtoMessage() {}
 
 func (x *RosterUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[29]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2090,7 +2187,7 @@ func (x *RosterUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterUpdate.ProtoReflect.Descriptor instead.
 func (*RosterUpdate) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{29}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RosterUpdate) GetTrust() *RosterTrust {
@@ -2134,7 +2231,7 @@ type RosterTrust struct {
 
 func (x *RosterTrust) Reset() {
 	*x = RosterTrust{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2146,7 +2243,7 @@ func (x *RosterTrust) String() string {
 func (*RosterTrust) ProtoMessage() {}
 
 func (x *RosterTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[30]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2159,7 +2256,7 @@ func (x *RosterTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterTrust.ProtoReflect.Descriptor instead.
 func (*RosterTrust) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{30}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RosterTrust) GetRoots() []string {
@@ -2194,7 +2291,7 @@ type RosterSnapshot struct {
 
 func (x *RosterSnapshot) Reset() {
 	*x = RosterSnapshot{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2303,7 @@ func (x *RosterSnapshot) String() string {
 func (*RosterSnapshot) ProtoMessage() {}
 
 func (x *RosterSnapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[31]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2316,7 @@ func (x *RosterSnapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterSnapshot.ProtoReflect.Descriptor instead.
 func (*RosterSnapshot) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{31}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RosterSnapshot) GetVersion() string {
@@ -2265,7 +2362,7 @@ type RosterClient struct {
 
 func (x *RosterClient) Reset() {
 	*x = RosterClient{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2374,7 @@ func (x *RosterClient) String() string {
 func (*RosterClient) ProtoMessage() {}
 
 func (x *RosterClient) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[32]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2387,7 @@ func (x *RosterClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterClient.ProtoReflect.Descriptor instead.
 func (*RosterClient) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{32}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RosterClient) GetScope() *Scope {
@@ -2399,7 +2496,7 @@ type RosterResource struct {
 
 func (x *RosterResource) Reset() {
 	*x = RosterResource{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2411,7 +2508,7 @@ func (x *RosterResource) String() string {
 func (*RosterResource) ProtoMessage() {}
 
 func (x *RosterResource) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[33]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2424,7 +2521,7 @@ func (x *RosterResource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterResource.ProtoReflect.Descriptor instead.
 func (*RosterResource) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{33}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RosterResource) GetTypeUrl() string {
@@ -2480,7 +2577,7 @@ type RosterDetails struct {
 
 func (x *RosterDetails) Reset() {
 	*x = RosterDetails{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[34]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2589,7 @@ func (x *RosterDetails) String() string {
 func (*RosterDetails) ProtoMessage() {}
 
 func (x *RosterDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[34]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2602,7 @@ func (x *RosterDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterDetails.ProtoReflect.Descriptor instead.
 func (*RosterDetails) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{34}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RosterDetails) GetPodUid() string {
@@ -2584,7 +2681,7 @@ type RosterQuarantine struct {
 
 func (x *RosterQuarantine) Reset() {
 	*x = RosterQuarantine{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[35]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2596,7 +2693,7 @@ func (x *RosterQuarantine) String() string {
 func (*RosterQuarantine) ProtoMessage() {}
 
 func (x *RosterQuarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[35]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2609,7 +2706,7 @@ func (x *RosterQuarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RosterQuarantine.ProtoReflect.Descriptor instead.
 func (*RosterQuarantine) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{35}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RosterQuarantine) GetEntries() []byte {
@@ -2634,7 +2731,7 @@ type Scope_SharedPool struct {
 
 func (x *Scope_SharedPool) Reset() {
 	*x = Scope_SharedPool{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[36]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +2743,7 @@ func (x *Scope_SharedPool) String() string {
 func (*Scope_SharedPool) ProtoMessage() {}
 
 func (x *Scope_SharedPool) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[36]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +2756,7 @@ func (x *Scope_SharedPool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scope_SharedPool.ProtoReflect.Descriptor instead.
 func (*Scope_SharedPool) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 0}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12, 0}
 }
 
 type Scope_Gateway struct {
@@ -2672,7 +2769,7 @@ type Scope_Gateway struct {
 
 func (x *Scope_Gateway) Reset() {
 	*x = Scope_Gateway{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[37]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2684,7 +2781,7 @@ func (x *Scope_Gateway) String() string {
 func (*Scope_Gateway) ProtoMessage() {}
 
 func (x *Scope_Gateway) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[37]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2697,7 +2794,7 @@ func (x *Scope_Gateway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scope_Gateway.ProtoReflect.Descriptor instead.
 func (*Scope_Gateway) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 1}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12, 1}
 }
 
 func (x *Scope_Gateway) GetNamespace() string {
@@ -2724,7 +2821,7 @@ type Scope_Node struct {
 
 func (x *Scope_Node) Reset() {
 	*x = Scope_Node{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[38]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2833,7 @@ func (x *Scope_Node) String() string {
 func (*Scope_Node) ProtoMessage() {}
 
 func (x *Scope_Node) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[38]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2846,7 @@ func (x *Scope_Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scope_Node.ProtoReflect.Descriptor instead.
 func (*Scope_Node) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 2}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12, 2}
 }
 
 func (x *Scope_Node) GetName() string {
@@ -2768,7 +2865,7 @@ type Scope_Mesh struct {
 
 func (x *Scope_Mesh) Reset() {
 	*x = Scope_Mesh{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[39]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2780,7 +2877,7 @@ func (x *Scope_Mesh) String() string {
 func (*Scope_Mesh) ProtoMessage() {}
 
 func (x *Scope_Mesh) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[39]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2793,7 +2890,7 @@ func (x *Scope_Mesh) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scope_Mesh.ProtoReflect.Descriptor instead.
 func (*Scope_Mesh) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 3}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12, 3}
 }
 
 // Services and enrolled pods, for all agents. The registrar serves it.
@@ -2805,7 +2902,7 @@ type Scope_Registry struct {
 
 func (x *Scope_Registry) Reset() {
 	*x = Scope_Registry{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[40]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2914,7 @@ func (x *Scope_Registry) String() string {
 func (*Scope_Registry) ProtoMessage() {}
 
 func (x *Scope_Registry) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[40]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2927,7 @@ func (x *Scope_Registry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scope_Registry.ProtoReflect.Descriptor instead.
 func (*Scope_Registry) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 4}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12, 4}
 }
 
 // The trust bundle and the denial list, for the registrar.
@@ -2842,7 +2939,7 @@ type Scope_Trust struct {
 
 func (x *Scope_Trust) Reset() {
 	*x = Scope_Trust{}
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[41]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +2951,7 @@ func (x *Scope_Trust) String() string {
 func (*Scope_Trust) ProtoMessage() {}
 
 func (x *Scope_Trust) ProtoReflect() protoreflect.Message {
-	mi := &file_api_discovery_v1_discovery_proto_msgTypes[41]
+	mi := &file_api_discovery_v1_discovery_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +2964,7 @@ func (x *Scope_Trust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scope_Trust.ProtoReflect.Descriptor instead.
 func (*Scope_Trust) Descriptor() ([]byte, []int) {
-	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{10, 5}
+	return file_api_discovery_v1_discovery_proto_rawDescGZIP(), []int{12, 5}
 }
 
 var File_api_discovery_v1_discovery_proto protoreflect.FileDescriptor
@@ -2898,7 +2995,12 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\x06meshed\x18\x02 \x01(\bR\x06meshed\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\"\x18\n" +
-	"\x16ReportWorkloadResponse\"\xc7\x02\n" +
+	"\x16ReportWorkloadResponse\"x\n" +
+	"\x13WarnWorkloadRequest\x12/\n" +
+	"\x03pod\x18\x01 \x01(\v2\x1d.coxswain.discovery.v1.PodRefR\x03pod\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\x16\n" +
+	"\x14WarnWorkloadResponse\"\xc7\x02\n" +
 	"\rClientMessage\x12@\n" +
 	"\tsubscribe\x18\x01 \x01(\v2 .coxswain.discovery.v1.SubscribeH\x00R\tsubscribe\x12@\n" +
 	"\tinventory\x18\x02 \x01(\v2 .coxswain.discovery.v1.InventoryH\x00R\tinventory\x12.\n" +
@@ -3071,12 +3173,13 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\x06status\x18\t \x01(\v2!.coxswain.discovery.v1.NodeStatusR\x06status\"l\n" +
 	"\x10RosterQuarantine\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\fR\aentries\x12>\n" +
-	"\brejected\x18\x02 \x03(\v2\".coxswain.discovery.v1.ResourceRefR\brejected2\xf7\x03\n" +
+	"\brejected\x18\x02 \x03(\v2\".coxswain.discovery.v1.ResourceRefR\brejected2\xe0\x04\n" +
 	"\tDiscovery\x12^\n" +
 	"\tBootstrap\x12'.coxswain.discovery.v1.BootstrapRequest\x1a(.coxswain.discovery.v1.BootstrapResponse\x12X\n" +
 	"\x06Stream\x12$.coxswain.discovery.v1.ClientMessage\x1a$.coxswain.discovery.v1.ServerMessage(\x010\x01\x12j\n" +
 	"\rIssueWorkload\x12+.coxswain.discovery.v1.IssueWorkloadRequest\x1a,.coxswain.discovery.v1.IssueWorkloadResponse\x12m\n" +
-	"\x0eReportWorkload\x12,.coxswain.discovery.v1.ReportWorkloadRequest\x1a-.coxswain.discovery.v1.ReportWorkloadResponse\x12U\n" +
+	"\x0eReportWorkload\x12,.coxswain.discovery.v1.ReportWorkloadRequest\x1a-.coxswain.discovery.v1.ReportWorkloadResponse\x12g\n" +
+	"\fWarnWorkload\x12*.coxswain.discovery.v1.WarnWorkloadRequest\x1a+.coxswain.discovery.v1.WarnWorkloadResponse\x12U\n" +
 	"\x06Roster\x12$.coxswain.discovery.v1.RosterRequest\x1a#.coxswain.discovery.v1.RosterUpdate0\x01B/Z-aether.io/aether/api/discovery/v1;discoveryv1b\x06proto3"
 
 var (
@@ -3091,7 +3194,7 @@ func file_api_discovery_v1_discovery_proto_rawDescGZIP() []byte {
 	return file_api_discovery_v1_discovery_proto_rawDescData
 }
 
-var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_api_discovery_v1_discovery_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*BootstrapRequest)(nil),       // 0: coxswain.discovery.v1.BootstrapRequest
 	(*BootstrapResponse)(nil),      // 1: coxswain.discovery.v1.BootstrapResponse
@@ -3100,109 +3203,114 @@ var file_api_discovery_v1_discovery_proto_goTypes = []any{
 	(*IssueWorkloadResponse)(nil),  // 4: coxswain.discovery.v1.IssueWorkloadResponse
 	(*ReportWorkloadRequest)(nil),  // 5: coxswain.discovery.v1.ReportWorkloadRequest
 	(*ReportWorkloadResponse)(nil), // 6: coxswain.discovery.v1.ReportWorkloadResponse
-	(*ClientMessage)(nil),          // 7: coxswain.discovery.v1.ClientMessage
-	(*ServerMessage)(nil),          // 8: coxswain.discovery.v1.ServerMessage
-	(*Subscribe)(nil),              // 9: coxswain.discovery.v1.Subscribe
-	(*Scope)(nil),                  // 10: coxswain.discovery.v1.Scope
-	(*BuildInfo)(nil),              // 11: coxswain.discovery.v1.BuildInfo
-	(*Watermark)(nil),              // 12: coxswain.discovery.v1.Watermark
-	(*ResourceName)(nil),           // 13: coxswain.discovery.v1.ResourceName
-	(*ResourceRef)(nil),            // 14: coxswain.discovery.v1.ResourceRef
-	(*Snapshot)(nil),               // 15: coxswain.discovery.v1.Snapshot
-	(*Resource)(nil),               // 16: coxswain.discovery.v1.Resource
-	(*InventoryRequest)(nil),       // 17: coxswain.discovery.v1.InventoryRequest
-	(*Inventory)(nil),              // 18: coxswain.discovery.v1.Inventory
-	(*Ack)(nil),                    // 19: coxswain.discovery.v1.Ack
-	(*Nack)(nil),                   // 20: coxswain.discovery.v1.Nack
-	(*ResourceError)(nil),          // 21: coxswain.discovery.v1.ResourceError
-	(*NodeStatus)(nil),             // 22: coxswain.discovery.v1.NodeStatus
-	(*Check)(nil),                  // 23: coxswain.discovery.v1.Check
-	(*Renew)(nil),                  // 24: coxswain.discovery.v1.Renew
-	(*Goodbye)(nil),                // 25: coxswain.discovery.v1.Goodbye
-	(*TrustBundle)(nil),            // 26: coxswain.discovery.v1.TrustBundle
-	(*DenialList)(nil),             // 27: coxswain.discovery.v1.DenialList
-	(*RosterRequest)(nil),          // 28: coxswain.discovery.v1.RosterRequest
-	(*RosterUpdate)(nil),           // 29: coxswain.discovery.v1.RosterUpdate
-	(*RosterTrust)(nil),            // 30: coxswain.discovery.v1.RosterTrust
-	(*RosterSnapshot)(nil),         // 31: coxswain.discovery.v1.RosterSnapshot
-	(*RosterClient)(nil),           // 32: coxswain.discovery.v1.RosterClient
-	(*RosterResource)(nil),         // 33: coxswain.discovery.v1.RosterResource
-	(*RosterDetails)(nil),          // 34: coxswain.discovery.v1.RosterDetails
-	(*RosterQuarantine)(nil),       // 35: coxswain.discovery.v1.RosterQuarantine
-	(*Scope_SharedPool)(nil),       // 36: coxswain.discovery.v1.Scope.SharedPool
-	(*Scope_Gateway)(nil),          // 37: coxswain.discovery.v1.Scope.Gateway
-	(*Scope_Node)(nil),             // 38: coxswain.discovery.v1.Scope.Node
-	(*Scope_Mesh)(nil),             // 39: coxswain.discovery.v1.Scope.Mesh
-	(*Scope_Registry)(nil),         // 40: coxswain.discovery.v1.Scope.Registry
-	(*Scope_Trust)(nil),            // 41: coxswain.discovery.v1.Scope.Trust
-	nil,                            // 42: coxswain.discovery.v1.Watermark.PositionsEntry
-	(*timestamppb.Timestamp)(nil),  // 43: google.protobuf.Timestamp
+	(*WarnWorkloadRequest)(nil),    // 7: coxswain.discovery.v1.WarnWorkloadRequest
+	(*WarnWorkloadResponse)(nil),   // 8: coxswain.discovery.v1.WarnWorkloadResponse
+	(*ClientMessage)(nil),          // 9: coxswain.discovery.v1.ClientMessage
+	(*ServerMessage)(nil),          // 10: coxswain.discovery.v1.ServerMessage
+	(*Subscribe)(nil),              // 11: coxswain.discovery.v1.Subscribe
+	(*Scope)(nil),                  // 12: coxswain.discovery.v1.Scope
+	(*BuildInfo)(nil),              // 13: coxswain.discovery.v1.BuildInfo
+	(*Watermark)(nil),              // 14: coxswain.discovery.v1.Watermark
+	(*ResourceName)(nil),           // 15: coxswain.discovery.v1.ResourceName
+	(*ResourceRef)(nil),            // 16: coxswain.discovery.v1.ResourceRef
+	(*Snapshot)(nil),               // 17: coxswain.discovery.v1.Snapshot
+	(*Resource)(nil),               // 18: coxswain.discovery.v1.Resource
+	(*InventoryRequest)(nil),       // 19: coxswain.discovery.v1.InventoryRequest
+	(*Inventory)(nil),              // 20: coxswain.discovery.v1.Inventory
+	(*Ack)(nil),                    // 21: coxswain.discovery.v1.Ack
+	(*Nack)(nil),                   // 22: coxswain.discovery.v1.Nack
+	(*ResourceError)(nil),          // 23: coxswain.discovery.v1.ResourceError
+	(*NodeStatus)(nil),             // 24: coxswain.discovery.v1.NodeStatus
+	(*Check)(nil),                  // 25: coxswain.discovery.v1.Check
+	(*Renew)(nil),                  // 26: coxswain.discovery.v1.Renew
+	(*Goodbye)(nil),                // 27: coxswain.discovery.v1.Goodbye
+	(*TrustBundle)(nil),            // 28: coxswain.discovery.v1.TrustBundle
+	(*DenialList)(nil),             // 29: coxswain.discovery.v1.DenialList
+	(*RosterRequest)(nil),          // 30: coxswain.discovery.v1.RosterRequest
+	(*RosterUpdate)(nil),           // 31: coxswain.discovery.v1.RosterUpdate
+	(*RosterTrust)(nil),            // 32: coxswain.discovery.v1.RosterTrust
+	(*RosterSnapshot)(nil),         // 33: coxswain.discovery.v1.RosterSnapshot
+	(*RosterClient)(nil),           // 34: coxswain.discovery.v1.RosterClient
+	(*RosterResource)(nil),         // 35: coxswain.discovery.v1.RosterResource
+	(*RosterDetails)(nil),          // 36: coxswain.discovery.v1.RosterDetails
+	(*RosterQuarantine)(nil),       // 37: coxswain.discovery.v1.RosterQuarantine
+	(*Scope_SharedPool)(nil),       // 38: coxswain.discovery.v1.Scope.SharedPool
+	(*Scope_Gateway)(nil),          // 39: coxswain.discovery.v1.Scope.Gateway
+	(*Scope_Node)(nil),             // 40: coxswain.discovery.v1.Scope.Node
+	(*Scope_Mesh)(nil),             // 41: coxswain.discovery.v1.Scope.Mesh
+	(*Scope_Registry)(nil),         // 42: coxswain.discovery.v1.Scope.Registry
+	(*Scope_Trust)(nil),            // 43: coxswain.discovery.v1.Scope.Trust
+	nil,                            // 44: coxswain.discovery.v1.Watermark.PositionsEntry
+	(*timestamppb.Timestamp)(nil),  // 45: google.protobuf.Timestamp
 }
 var file_api_discovery_v1_discovery_proto_depIdxs = []int32{
-	43, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
+	45, // 0: coxswain.discovery.v1.BootstrapResponse.not_after:type_name -> google.protobuf.Timestamp
 	2,  // 1: coxswain.discovery.v1.IssueWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
 	2,  // 2: coxswain.discovery.v1.ReportWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
-	9,  // 3: coxswain.discovery.v1.ClientMessage.subscribe:type_name -> coxswain.discovery.v1.Subscribe
-	18, // 4: coxswain.discovery.v1.ClientMessage.inventory:type_name -> coxswain.discovery.v1.Inventory
-	19, // 5: coxswain.discovery.v1.ClientMessage.ack:type_name -> coxswain.discovery.v1.Ack
-	20, // 6: coxswain.discovery.v1.ClientMessage.nack:type_name -> coxswain.discovery.v1.Nack
-	22, // 7: coxswain.discovery.v1.ClientMessage.node_status:type_name -> coxswain.discovery.v1.NodeStatus
-	15, // 8: coxswain.discovery.v1.ServerMessage.snapshot:type_name -> coxswain.discovery.v1.Snapshot
-	17, // 9: coxswain.discovery.v1.ServerMessage.inventory_request:type_name -> coxswain.discovery.v1.InventoryRequest
-	24, // 10: coxswain.discovery.v1.ServerMessage.renew:type_name -> coxswain.discovery.v1.Renew
-	25, // 11: coxswain.discovery.v1.ServerMessage.goodbye:type_name -> coxswain.discovery.v1.Goodbye
-	10, // 12: coxswain.discovery.v1.Subscribe.scope:type_name -> coxswain.discovery.v1.Scope
-	14, // 13: coxswain.discovery.v1.Subscribe.refused:type_name -> coxswain.discovery.v1.ResourceRef
-	12, // 14: coxswain.discovery.v1.Subscribe.watermark:type_name -> coxswain.discovery.v1.Watermark
-	11, // 15: coxswain.discovery.v1.Subscribe.build:type_name -> coxswain.discovery.v1.BuildInfo
-	36, // 16: coxswain.discovery.v1.Scope.shared_pool:type_name -> coxswain.discovery.v1.Scope.SharedPool
-	37, // 17: coxswain.discovery.v1.Scope.gateway:type_name -> coxswain.discovery.v1.Scope.Gateway
-	38, // 18: coxswain.discovery.v1.Scope.node:type_name -> coxswain.discovery.v1.Scope.Node
-	39, // 19: coxswain.discovery.v1.Scope.mesh:type_name -> coxswain.discovery.v1.Scope.Mesh
-	40, // 20: coxswain.discovery.v1.Scope.registry:type_name -> coxswain.discovery.v1.Scope.Registry
-	41, // 21: coxswain.discovery.v1.Scope.trust:type_name -> coxswain.discovery.v1.Scope.Trust
-	42, // 22: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
-	12, // 23: coxswain.discovery.v1.Snapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
-	16, // 24: coxswain.discovery.v1.Snapshot.resources:type_name -> coxswain.discovery.v1.Resource
-	13, // 25: coxswain.discovery.v1.Snapshot.removed:type_name -> coxswain.discovery.v1.ResourceName
-	14, // 26: coxswain.discovery.v1.Inventory.resources:type_name -> coxswain.discovery.v1.ResourceRef
-	13, // 27: coxswain.discovery.v1.Ack.pending:type_name -> coxswain.discovery.v1.ResourceName
-	21, // 28: coxswain.discovery.v1.Nack.errors:type_name -> coxswain.discovery.v1.ResourceError
-	13, // 29: coxswain.discovery.v1.Nack.pending:type_name -> coxswain.discovery.v1.ResourceName
-	43, // 30: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
-	23, // 31: coxswain.discovery.v1.NodeStatus.checks:type_name -> coxswain.discovery.v1.Check
-	43, // 32: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
-	30, // 33: coxswain.discovery.v1.RosterUpdate.trust:type_name -> coxswain.discovery.v1.RosterTrust
-	32, // 34: coxswain.discovery.v1.RosterUpdate.clients:type_name -> coxswain.discovery.v1.RosterClient
-	31, // 35: coxswain.discovery.v1.RosterUpdate.snapshots:type_name -> coxswain.discovery.v1.RosterSnapshot
-	35, // 36: coxswain.discovery.v1.RosterUpdate.quarantine:type_name -> coxswain.discovery.v1.RosterQuarantine
-	12, // 37: coxswain.discovery.v1.RosterSnapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
-	10, // 38: coxswain.discovery.v1.RosterClient.scope:type_name -> coxswain.discovery.v1.Scope
-	43, // 39: coxswain.discovery.v1.RosterClient.since:type_name -> google.protobuf.Timestamp
-	43, // 40: coxswain.discovery.v1.RosterClient.answered:type_name -> google.protobuf.Timestamp
-	33, // 41: coxswain.discovery.v1.RosterClient.pending:type_name -> coxswain.discovery.v1.RosterResource
-	33, // 42: coxswain.discovery.v1.RosterClient.rejected:type_name -> coxswain.discovery.v1.RosterResource
-	43, // 43: coxswain.discovery.v1.RosterClient.lag_since:type_name -> google.protobuf.Timestamp
-	34, // 44: coxswain.discovery.v1.RosterClient.details:type_name -> coxswain.discovery.v1.RosterDetails
-	43, // 45: coxswain.discovery.v1.RosterResource.since:type_name -> google.protobuf.Timestamp
-	43, // 46: coxswain.discovery.v1.RosterDetails.svid_not_after:type_name -> google.protobuf.Timestamp
-	22, // 47: coxswain.discovery.v1.RosterDetails.status:type_name -> coxswain.discovery.v1.NodeStatus
-	14, // 48: coxswain.discovery.v1.RosterQuarantine.rejected:type_name -> coxswain.discovery.v1.ResourceRef
-	0,  // 49: coxswain.discovery.v1.Discovery.Bootstrap:input_type -> coxswain.discovery.v1.BootstrapRequest
-	7,  // 50: coxswain.discovery.v1.Discovery.Stream:input_type -> coxswain.discovery.v1.ClientMessage
-	3,  // 51: coxswain.discovery.v1.Discovery.IssueWorkload:input_type -> coxswain.discovery.v1.IssueWorkloadRequest
-	5,  // 52: coxswain.discovery.v1.Discovery.ReportWorkload:input_type -> coxswain.discovery.v1.ReportWorkloadRequest
-	28, // 53: coxswain.discovery.v1.Discovery.Roster:input_type -> coxswain.discovery.v1.RosterRequest
-	1,  // 54: coxswain.discovery.v1.Discovery.Bootstrap:output_type -> coxswain.discovery.v1.BootstrapResponse
-	8,  // 55: coxswain.discovery.v1.Discovery.Stream:output_type -> coxswain.discovery.v1.ServerMessage
-	4,  // 56: coxswain.discovery.v1.Discovery.IssueWorkload:output_type -> coxswain.discovery.v1.IssueWorkloadResponse
-	6,  // 57: coxswain.discovery.v1.Discovery.ReportWorkload:output_type -> coxswain.discovery.v1.ReportWorkloadResponse
-	29, // 58: coxswain.discovery.v1.Discovery.Roster:output_type -> coxswain.discovery.v1.RosterUpdate
-	54, // [54:59] is the sub-list for method output_type
-	49, // [49:54] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	2,  // 3: coxswain.discovery.v1.WarnWorkloadRequest.pod:type_name -> coxswain.discovery.v1.PodRef
+	11, // 4: coxswain.discovery.v1.ClientMessage.subscribe:type_name -> coxswain.discovery.v1.Subscribe
+	20, // 5: coxswain.discovery.v1.ClientMessage.inventory:type_name -> coxswain.discovery.v1.Inventory
+	21, // 6: coxswain.discovery.v1.ClientMessage.ack:type_name -> coxswain.discovery.v1.Ack
+	22, // 7: coxswain.discovery.v1.ClientMessage.nack:type_name -> coxswain.discovery.v1.Nack
+	24, // 8: coxswain.discovery.v1.ClientMessage.node_status:type_name -> coxswain.discovery.v1.NodeStatus
+	17, // 9: coxswain.discovery.v1.ServerMessage.snapshot:type_name -> coxswain.discovery.v1.Snapshot
+	19, // 10: coxswain.discovery.v1.ServerMessage.inventory_request:type_name -> coxswain.discovery.v1.InventoryRequest
+	26, // 11: coxswain.discovery.v1.ServerMessage.renew:type_name -> coxswain.discovery.v1.Renew
+	27, // 12: coxswain.discovery.v1.ServerMessage.goodbye:type_name -> coxswain.discovery.v1.Goodbye
+	12, // 13: coxswain.discovery.v1.Subscribe.scope:type_name -> coxswain.discovery.v1.Scope
+	16, // 14: coxswain.discovery.v1.Subscribe.refused:type_name -> coxswain.discovery.v1.ResourceRef
+	14, // 15: coxswain.discovery.v1.Subscribe.watermark:type_name -> coxswain.discovery.v1.Watermark
+	13, // 16: coxswain.discovery.v1.Subscribe.build:type_name -> coxswain.discovery.v1.BuildInfo
+	38, // 17: coxswain.discovery.v1.Scope.shared_pool:type_name -> coxswain.discovery.v1.Scope.SharedPool
+	39, // 18: coxswain.discovery.v1.Scope.gateway:type_name -> coxswain.discovery.v1.Scope.Gateway
+	40, // 19: coxswain.discovery.v1.Scope.node:type_name -> coxswain.discovery.v1.Scope.Node
+	41, // 20: coxswain.discovery.v1.Scope.mesh:type_name -> coxswain.discovery.v1.Scope.Mesh
+	42, // 21: coxswain.discovery.v1.Scope.registry:type_name -> coxswain.discovery.v1.Scope.Registry
+	43, // 22: coxswain.discovery.v1.Scope.trust:type_name -> coxswain.discovery.v1.Scope.Trust
+	44, // 23: coxswain.discovery.v1.Watermark.positions:type_name -> coxswain.discovery.v1.Watermark.PositionsEntry
+	14, // 24: coxswain.discovery.v1.Snapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
+	18, // 25: coxswain.discovery.v1.Snapshot.resources:type_name -> coxswain.discovery.v1.Resource
+	15, // 26: coxswain.discovery.v1.Snapshot.removed:type_name -> coxswain.discovery.v1.ResourceName
+	16, // 27: coxswain.discovery.v1.Inventory.resources:type_name -> coxswain.discovery.v1.ResourceRef
+	15, // 28: coxswain.discovery.v1.Ack.pending:type_name -> coxswain.discovery.v1.ResourceName
+	23, // 29: coxswain.discovery.v1.Nack.errors:type_name -> coxswain.discovery.v1.ResourceError
+	15, // 30: coxswain.discovery.v1.Nack.pending:type_name -> coxswain.discovery.v1.ResourceName
+	45, // 31: coxswain.discovery.v1.NodeStatus.svid_not_after:type_name -> google.protobuf.Timestamp
+	25, // 32: coxswain.discovery.v1.NodeStatus.checks:type_name -> coxswain.discovery.v1.Check
+	45, // 33: coxswain.discovery.v1.Check.since:type_name -> google.protobuf.Timestamp
+	32, // 34: coxswain.discovery.v1.RosterUpdate.trust:type_name -> coxswain.discovery.v1.RosterTrust
+	34, // 35: coxswain.discovery.v1.RosterUpdate.clients:type_name -> coxswain.discovery.v1.RosterClient
+	33, // 36: coxswain.discovery.v1.RosterUpdate.snapshots:type_name -> coxswain.discovery.v1.RosterSnapshot
+	37, // 37: coxswain.discovery.v1.RosterUpdate.quarantine:type_name -> coxswain.discovery.v1.RosterQuarantine
+	14, // 38: coxswain.discovery.v1.RosterSnapshot.watermark:type_name -> coxswain.discovery.v1.Watermark
+	12, // 39: coxswain.discovery.v1.RosterClient.scope:type_name -> coxswain.discovery.v1.Scope
+	45, // 40: coxswain.discovery.v1.RosterClient.since:type_name -> google.protobuf.Timestamp
+	45, // 41: coxswain.discovery.v1.RosterClient.answered:type_name -> google.protobuf.Timestamp
+	35, // 42: coxswain.discovery.v1.RosterClient.pending:type_name -> coxswain.discovery.v1.RosterResource
+	35, // 43: coxswain.discovery.v1.RosterClient.rejected:type_name -> coxswain.discovery.v1.RosterResource
+	45, // 44: coxswain.discovery.v1.RosterClient.lag_since:type_name -> google.protobuf.Timestamp
+	36, // 45: coxswain.discovery.v1.RosterClient.details:type_name -> coxswain.discovery.v1.RosterDetails
+	45, // 46: coxswain.discovery.v1.RosterResource.since:type_name -> google.protobuf.Timestamp
+	45, // 47: coxswain.discovery.v1.RosterDetails.svid_not_after:type_name -> google.protobuf.Timestamp
+	24, // 48: coxswain.discovery.v1.RosterDetails.status:type_name -> coxswain.discovery.v1.NodeStatus
+	16, // 49: coxswain.discovery.v1.RosterQuarantine.rejected:type_name -> coxswain.discovery.v1.ResourceRef
+	0,  // 50: coxswain.discovery.v1.Discovery.Bootstrap:input_type -> coxswain.discovery.v1.BootstrapRequest
+	9,  // 51: coxswain.discovery.v1.Discovery.Stream:input_type -> coxswain.discovery.v1.ClientMessage
+	3,  // 52: coxswain.discovery.v1.Discovery.IssueWorkload:input_type -> coxswain.discovery.v1.IssueWorkloadRequest
+	5,  // 53: coxswain.discovery.v1.Discovery.ReportWorkload:input_type -> coxswain.discovery.v1.ReportWorkloadRequest
+	7,  // 54: coxswain.discovery.v1.Discovery.WarnWorkload:input_type -> coxswain.discovery.v1.WarnWorkloadRequest
+	30, // 55: coxswain.discovery.v1.Discovery.Roster:input_type -> coxswain.discovery.v1.RosterRequest
+	1,  // 56: coxswain.discovery.v1.Discovery.Bootstrap:output_type -> coxswain.discovery.v1.BootstrapResponse
+	10, // 57: coxswain.discovery.v1.Discovery.Stream:output_type -> coxswain.discovery.v1.ServerMessage
+	4,  // 58: coxswain.discovery.v1.Discovery.IssueWorkload:output_type -> coxswain.discovery.v1.IssueWorkloadResponse
+	6,  // 59: coxswain.discovery.v1.Discovery.ReportWorkload:output_type -> coxswain.discovery.v1.ReportWorkloadResponse
+	8,  // 60: coxswain.discovery.v1.Discovery.WarnWorkload:output_type -> coxswain.discovery.v1.WarnWorkloadResponse
+	31, // 61: coxswain.discovery.v1.Discovery.Roster:output_type -> coxswain.discovery.v1.RosterUpdate
+	56, // [56:62] is the sub-list for method output_type
+	50, // [50:56] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_api_discovery_v1_discovery_proto_init() }
@@ -3210,20 +3318,20 @@ func file_api_discovery_v1_discovery_proto_init() {
 	if File_api_discovery_v1_discovery_proto != nil {
 		return
 	}
-	file_api_discovery_v1_discovery_proto_msgTypes[7].OneofWrappers = []any{
+	file_api_discovery_v1_discovery_proto_msgTypes[9].OneofWrappers = []any{
 		(*ClientMessage_Subscribe)(nil),
 		(*ClientMessage_Inventory)(nil),
 		(*ClientMessage_Ack)(nil),
 		(*ClientMessage_Nack)(nil),
 		(*ClientMessage_NodeStatus)(nil),
 	}
-	file_api_discovery_v1_discovery_proto_msgTypes[8].OneofWrappers = []any{
+	file_api_discovery_v1_discovery_proto_msgTypes[10].OneofWrappers = []any{
 		(*ServerMessage_Snapshot)(nil),
 		(*ServerMessage_InventoryRequest)(nil),
 		(*ServerMessage_Renew)(nil),
 		(*ServerMessage_Goodbye)(nil),
 	}
-	file_api_discovery_v1_discovery_proto_msgTypes[10].OneofWrappers = []any{
+	file_api_discovery_v1_discovery_proto_msgTypes[12].OneofWrappers = []any{
 		(*Scope_SharedPool_)(nil),
 		(*Scope_Gateway_)(nil),
 		(*Scope_Node_)(nil),
@@ -3237,7 +3345,7 @@ func file_api_discovery_v1_discovery_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_discovery_v1_discovery_proto_rawDesc), len(file_api_discovery_v1_discovery_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,6 +26,7 @@ const (
 	Discovery_Stream_FullMethodName         = "/coxswain.discovery.v1.Discovery/Stream"
 	Discovery_IssueWorkload_FullMethodName  = "/coxswain.discovery.v1.Discovery/IssueWorkload"
 	Discovery_ReportWorkload_FullMethodName = "/coxswain.discovery.v1.Discovery/ReportWorkload"
+	Discovery_WarnWorkload_FullMethodName   = "/coxswain.discovery.v1.Discovery/WarnWorkload"
 	Discovery_Roster_FullMethodName         = "/coxswain.discovery.v1.Discovery/Roster"
 )
 
@@ -48,6 +49,8 @@ type DiscoveryClient interface {
 	// ReportWorkload sets or removes a pod's Meshed condition, and returns once it is stored. Only the
 	// agent on the pod's node may call it.
 	ReportWorkload(ctx context.Context, in *ReportWorkloadRequest, opts ...grpc.CallOption) (*ReportWorkloadResponse, error)
+	// WarnWorkload records a Warning Event about a pod. Only the agent on the pod's node may call it.
+	WarnWorkload(ctx context.Context, in *WarnWorkloadRequest, opts ...grpc.CallOption) (*WarnWorkloadResponse, error)
 	// Roster streams the state of a controller replica and of its own clients. Only another replica
 	// may call it. The first update is complete, and later ones carry only changes.
 	Roster(ctx context.Context, in *RosterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RosterUpdate], error)
@@ -104,6 +107,16 @@ func (c *discoveryClient) ReportWorkload(ctx context.Context, in *ReportWorkload
 	return out, nil
 }
 
+func (c *discoveryClient) WarnWorkload(ctx context.Context, in *WarnWorkloadRequest, opts ...grpc.CallOption) (*WarnWorkloadResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(WarnWorkloadResponse)
+	err := c.cc.Invoke(ctx, Discovery_WarnWorkload_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *discoveryClient) Roster(ctx context.Context, in *RosterRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RosterUpdate], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &Discovery_ServiceDesc.Streams[1], Discovery_Roster_FullMethodName, cOpts...)
@@ -142,6 +155,8 @@ type DiscoveryServer interface {
 	// ReportWorkload sets or removes a pod's Meshed condition, and returns once it is stored. Only the
 	// agent on the pod's node may call it.
 	ReportWorkload(context.Context, *ReportWorkloadRequest) (*ReportWorkloadResponse, error)
+	// WarnWorkload records a Warning Event about a pod. Only the agent on the pod's node may call it.
+	WarnWorkload(context.Context, *WarnWorkloadRequest) (*WarnWorkloadResponse, error)
 	// Roster streams the state of a controller replica and of its own clients. Only another replica
 	// may call it. The first update is complete, and later ones carry only changes.
 	Roster(*RosterRequest, grpc.ServerStreamingServer[RosterUpdate]) error
@@ -166,6 +181,9 @@ func (UnimplementedDiscoveryServer) IssueWorkload(context.Context, *IssueWorkloa
 }
 func (UnimplementedDiscoveryServer) ReportWorkload(context.Context, *ReportWorkloadRequest) (*ReportWorkloadResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportWorkload not implemented")
+}
+func (UnimplementedDiscoveryServer) WarnWorkload(context.Context, *WarnWorkloadRequest) (*WarnWorkloadResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method WarnWorkload not implemented")
 }
 func (UnimplementedDiscoveryServer) Roster(*RosterRequest, grpc.ServerStreamingServer[RosterUpdate]) error {
 	return status.Error(codes.Unimplemented, "method Roster not implemented")
@@ -252,6 +270,24 @@ func _Discovery_ReportWorkload_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Discovery_WarnWorkload_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WarnWorkloadRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DiscoveryServer).WarnWorkload(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Discovery_WarnWorkload_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DiscoveryServer).WarnWorkload(ctx, req.(*WarnWorkloadRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Discovery_Roster_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(RosterRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -281,6 +317,10 @@ var Discovery_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReportWorkload",
 			Handler:    _Discovery_ReportWorkload_Handler,
+		},
+		{
+			MethodName: "WarnWorkload",
+			Handler:    _Discovery_WarnWorkload_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
