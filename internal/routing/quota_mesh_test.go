@@ -16,7 +16,7 @@ import (
 func TestServicesAndRoutesShareTheMeshQuota(t *testing.T) {
 	const limit = 100 // ports
 	c := serviceParentConfig()
-	c.MeshMemory = limit * meshquota.PortSize
+	c.MeshMemory = limit*meshquota.PortSize + meshquota.EndpointSize
 	r := newReplicaOf(t, c)
 	r.apply(readManifests(t, "testdata/service-consumers.in.yaml")...)
 	// setPorts sets a Service that is older than the others, and returns the changed messages.
@@ -48,7 +48,7 @@ func TestServicesAndRoutesShareTheMeshQuota(t *testing.T) {
 	}
 	expectRoute("Service shop/cart is not in the mesh")
 
-	if got, changed := setPorts("shop", limit-2)[cart]; got != "" || !changed {
+	if got, changed := setPorts("shop", limit-1)[cart]; got != "" || !changed {
 		t.Errorf("the Service that fits again has %q, changed: %t", got, changed)
 	}
 	expectRoute("the namespace's Services also count")

@@ -27,7 +27,7 @@ are those of package meshquota.
 {{- end }}
 {{- range (lookup "discovery.k8s.io/v1" "EndpointSlice" .metadata.name "").items }}
 {{- $headless := hasKey (.metadata.labels | default dict) "service.kubernetes.io/headless" | ternary 32000 0 }}
-{{- $size = add $size (mul (len (.endpoints | default list)) (add $headless (mul 2500 (len (.ports | default list))))) }}
+{{- $size = add $size (mul (len (.endpoints | default list)) (add $headless (mul 5600 (len (.ports | default list))))) }}
 {{- end }}
 {{- if gt $size $quota }}
 {{- fail (printf "mesh.memoryPerNamespace: the Services of namespace %s need about %dMi on each node, so the default quota of %dMi would take some out of the mesh: set the value above that need" .metadata.name (div $size 1048576) (div $quota 1048576)) }}

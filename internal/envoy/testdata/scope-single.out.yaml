@@ -11,6 +11,8 @@ route_configuration:
   - x-envoy-aether-policy
   - x-envoy-external-address
   - x-envoy-force-trace
+  response_headers_to_remove:
+  - x-envoy-immediate-health-check-fail
   typed_per_filter_config:
     aether.miss:
       '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig

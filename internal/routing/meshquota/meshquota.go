@@ -25,7 +25,7 @@ const Default = 384 << 20
 // Estimated memory on each node, in bytes. The chart's upgrade check repeats these values.
 const (
 	PortSize     = 53_000 // a TCP port, for each cluster IP
-	EndpointSize = 2_500  // an endpoint, for each of its ports
+	EndpointSize = 5_600  // an endpoint, for each of its ports
 	affinitySize = 32_000 // the hash table of a port with session affinity
 	headlessSize = 32_000 // the cluster of a pod behind a headless Service
 	recordSize   = 200    // a TCP port of a headless Service

@@ -30,6 +30,7 @@ statuses:
       "0 to web":
         - "Accepted=True"
         - "ResolvedRefs=True"
+        - "config.aether.io/Endpoints=False EndpointsDropped: Service shop/a port 80: dropped a.example.com in EndpointSlice a-fqdn (not a unicast IP address)"
 worlds:
   SharedPool:
     Cluster:

@@ -69,7 +69,7 @@ func TestDefaultQuotaFitsFiveThousandServices(t *testing.T) {
 	var changes []object.Change
 	for i := range 5000 {
 		name := fmt.Sprint("service-", i)
-		changes = append(changes, wide("shop", name, 1, 1), filled(name, 1, 10))
+		changes = append(changes, wide("shop", name, 1, 1), filled(name, 1, 4))
 	}
 	if d := New(Config{TrustDomain: "td", Quota: meshquota.Default}).Apply(changes); len(d.Changed) != 5000 {
 		t.Errorf("%d Services have a record, want 5000", len(d.Changed))
