@@ -110,12 +110,17 @@ func (c Config) streamResets() (smallestLog2 uint32, when []*overloadv3.Trigger)
 	return largeStreamLog2, between(resetAt, abortAt)
 }
 
-// allocator makes tcmalloc return free memory to the kernel before it grows beyond the budget.
+// allocator makes tcmalloc return free memory to the kernel before it grows beyond the budget. In the mesh it
+// also does so continuously, because the kernel's socket buffers need the same memory.
 func (c Config) allocator() *bootstrapv3.MemoryAllocatorManager {
 	if c.MemoryLimit == 0 {
 		return nil
 	}
-	return &bootstrapv3.MemoryAllocatorManager{SoftMemoryLimitBytes: wrapperspb.UInt64(c.heapBudget())}
+	m := &bootstrapv3.MemoryAllocatorManager{SoftMemoryLimitBytes: wrapperspb.UInt64(c.heapBudget())}
+	if c.Mesh {
+		m.BytesToRelease = c.MemoryLimit / 100 // per second
+	}
+	return m
 }
 
 // overloadManager limits connections and, given a memory limit, sheds load as the heap fills.

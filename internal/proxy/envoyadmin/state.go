@@ -92,11 +92,13 @@ func warmingListeners(entry json.RawMessage) string {
 	return l.Name
 }
 
-// Heap returns the bytes that Envoy has allocated, which its overload manager compares with its limit.
-func (c *Client) Heap(ctx context.Context) (int64, error) {
+// Heap returns the bytes that Envoy has allocated, which its overload manager compares with its limit. resident
+// also includes the free memory that the allocator has not returned to the kernel.
+func (c *Client) Heap(ctx context.Context) (allocated, resident int64, err error) {
 	var memory struct {
 		Allocated int64 `json:"allocated,string"`
+		Resident  int64 `json:"total_physical_bytes,string"`
 	}
-	err := c.GetJSON(ctx, "/memory", &memory)
-	return memory.Allocated, err
+	err = c.GetJSON(ctx, "/memory", &memory)
+	return memory.Allocated, memory.Resident, err
 }

@@ -16,11 +16,8 @@ import (
 // noisyTenant has a client and a server on the same nodes as those of meshTenant.
 const noisyTenant = "noisy"
 
-// The chart's defaults for each node's Envoy.
-const (
-	envoyMemory      = 1 << 30
-	envoyConnections = 50_000
-)
+// envoyMemory is the chart's default limit for each node's Envoy.
+const envoyMemory = 1 << 30
 
 // floodTimeout limits each flood.
 const floodTimeout = 10 * time.Minute
@@ -121,11 +118,26 @@ func (r *rig) stallDownloads() {
 	run("80", func(ctx context.Context, c *flood.Client) { c.Streams(ctx, enough()) })
 }
 
-// openConnections opens as many connections as a node allows. Memory or file descriptors can run out first.
+// openConnections opens connections until the agents have closed a thousand. Depending on the machine, the node's limit
+// is that of its memory or that of its file descriptors.
 func (r *rig) openConnections() {
 	_, run := r.flood()
+	agents := r.pods("agent")
+	shed := func(ctx context.Context) (sum float64) {
+		for _, agent := range agents {
+			for _, reason := range []string{mesh.ReasonConnectionsExceeded, mesh.ReasonMemoryExceeded} {
+				n, _ := r.metric(ctx, agent, `aether_agent_shed_connections_total{reason="`+reason+`"}`) // absent until the first
+				sum += n
+			}
+		}
+		return sum
+	}
+	goal := shed(r.Context()) + 1000
 	run("81", func(ctx context.Context, c *flood.Client) {
-		c.Connections(ctx, flood.Empty, func() bool { return c.Opened() >= envoyConnections })
+		for ctx.Err() == nil && shed(ctx) < goal {
+			next := c.Opened() + 500
+			c.Connections(ctx, flood.Empty, func() bool { return c.Opened() >= next })
+		}
 	})
-	r.waitForWarning("open fewer connections", "MeshConnectionsExceeded", "MeshMemoryExceeded")
+	r.waitForWarning("open fewer connections", mesh.ReasonConnectionsExceeded, mesh.ReasonMemoryExceeded)
 }

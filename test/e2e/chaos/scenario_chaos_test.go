@@ -46,7 +46,7 @@ var scenarios = []scenario{
 	{name: "the trust bundle is deleted and then corrupted", settings: longSVIDs, disconnects: 2, fault: (*rig).corruptTrustBundle},
 	{name: "a noisy neighbor creates 20,000 Service ports", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).createPorts},
 	{name: "a noisy neighbor stalls downloads", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).stallDownloads},
-	{name: "a noisy neighbor opens 50,000 connections", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).openConnections},
+	{name: "a noisy neighbor opens connections beyond the node's limit", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).openConnections},
 	{name: "etcd is killed", settings: longSVIDs, fault: (*rig).killEtcd},
 	{name: "a node's kubelet is killed", settings: longSVIDs, fault: (*rig).killKubelet},
 	{name: "a tenant's namespace is deleted", settings: longSVIDs, prepare: (*rig).createDeletedTenant, fault: (*rig).deleteTenant},

@@ -45,8 +45,8 @@ type Pod struct {
 type Config struct {
 	Limits     Limits
 	Pods       func() []Pod
-	Heap       func(context.Context) (bytes int64, err error) // what Envoy has allocated
-	Warn       func(pod warning.Pod, reason, message string)  // must not block
+	Heap       func(context.Context) (allocated, resident int64, err error) // in bytes
+	Warn       func(pod warning.Pod, reason, message string)                // must not block
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
 }
@@ -58,6 +58,7 @@ type Enforcer struct {
 
 	// Only Run uses the fields below.
 	now      gauges
+	cached   int64  // see usage
 	lowest   gauges // the minimum of each gauge since measured was taken
 	measured usage
 	failure  run.LastError
@@ -91,7 +92,7 @@ func (e *Enforcer) check(ctx context.Context) (time.Duration, error) {
 		return wait, nil
 	}
 	sockets, listErr := e.list()
-	e.measured, e.lowest = measure(e.now.heap, sockets), e.now
+	e.measured, e.lowest = measure(e.now.heap, e.cached, sockets), e.now
 	if err := errors.Join(listErr, e.shed(e.c.Limits.decide(e.measured, sockets))); err != nil {
 		return maxInterval, err
 	}
@@ -103,8 +104,8 @@ func (e *Enforcer) read(ctx context.Context) error {
 	if e.c.Limits.Memory > 0 {
 		ctx, cancel := context.WithTimeout(ctx, heapTimeout)
 		defer cancel()
-		if heap, err := e.c.Heap(ctx); err == nil {
-			e.now.heap = heap
+		if heap, resident, err := e.c.Heap(ctx); err == nil {
+			e.now.heap, e.cached = heap, max(0, resident-heap)
 		}
 	}
 	if err := e.now.readKernel(); err != nil {
@@ -119,7 +120,7 @@ func (e *Enforcer) bound() usage {
 	u, kernel, sockets := e.measured, e.now.kernel-e.lowest.kernel, e.now.sockets-e.lowest.sockets
 	kernel += sockets * socketSize
 	return usage{
-		heap: e.now.heap, kernel: u.kernel + kernel, heaviest: u.heaviest + kernel + e.now.heap - e.lowest.heap,
+		heap: e.now.heap, cached: e.cached, kernel: u.kernel + kernel, heaviest: u.heaviest + kernel + e.now.heap - e.lowest.heap,
 		connections: u.connections + sockets, sockets: u.sockets + sockets,
 	}
 }

@@ -45,13 +45,14 @@ type Limits struct {
 // usage is a measurement of the node's Envoy, or an upper bound.
 type usage struct {
 	heap, kernel         int64 // bytes
+	cached               int64 // bytes of free heap that still count toward the container's limit
 	heaviest             int64 // bytes of both kinds in the heaviest namespace
 	connections, sockets int64
 }
 
 // share returns the bytes that one namespace may hold.
 func (l Limits) share(u usage) int64 {
-	free := min(l.Heap-u.heap, l.Memory-u.heap-u.kernel)
+	free := min(l.Heap-u.heap, l.Memory-u.heap-u.cached-u.kernel)
 	return max(shareFactor*free, l.Memory/minShareDivisor)
 }
 
@@ -112,8 +113,8 @@ func heaviest(sockets []socket, of weight) (namespace string, amount int64) {
 	return namespace, amount
 }
 
-func measure(heap int64, sockets []socket) usage {
-	u := usage{heap: heap, sockets: int64(len(sockets))}
+func measure(heap, cached int64, sockets []socket) usage {
+	u := usage{heap: heap, cached: cached, sockets: int64(len(sockets))}
 	for i := range sockets {
 		u.kernel += socketSize + sockets[i].Memory
 		u.connections += connectionsOf(&sockets[i])

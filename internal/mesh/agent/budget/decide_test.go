@@ -66,7 +66,7 @@ func TestOnlyTheHeaviestLoseConnections(t *testing.T) {
 		"file descriptors":                                         {Limits{Sockets: 2000}, 0, slices.Concat(idle(noisy, 901), idle(neighbor, 100)), descriptors, []string{"noisy idle"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			u := measure(tt.heap, tt.sockets)
+			u := measure(tt.heap, 0, tt.sockets)
 			exceeded, chosen := tt.limits.decide(u, tt.sockets)
 			kinds := map[string]bool{}
 			for i := range chosen {
@@ -84,6 +84,15 @@ func TestOnlyTheHeaviestLoseConnections(t *testing.T) {
 				t.Errorf("safeFor returns %s", tt.limits.safeFor(u))
 			}
 		})
+	}
+}
+
+func TestFreeHeapThatEnvoyKeepsLowersTheShare(t *testing.T) {
+	sockets := stalled(podIn("a", "noisy"), 300)
+	for cached, want := range map[int64]bool{0: false, 600 * mib: true} {
+		if _, chosen := defaults.decide(measure(200*mib, cached, sockets), sockets); len(chosen) > 0 != want {
+			t.Errorf("with %d MiB, %d sockets are closed", cached/mib, len(chosen))
+		}
 	}
 }
 
