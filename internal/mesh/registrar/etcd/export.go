@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
-	"aether.io/aether/internal/routing/backend"
+	routingbackend "aether.io/aether/internal/routing/backend"
 )
 
 // The keys of a cluster are below clusterPrefix.
@@ -96,7 +96,7 @@ func checkExport(name string, export *meshv1.Export, trustDomain string) error {
 // checkEndpoint requires a routable address in canonical form, and an identity that starts with accounts.
 func checkEndpoint(e *meshv1.ExportedEndpoint, accounts string) error {
 	ip, err := netip.ParseAddr(e.GetIp())
-	refused := backend.GuardKubernetes.Check(ip)
+	refused := routingbackend.GuardKubernetes.Check(ip)
 	account, ours := strings.CutPrefix(e.GetIdentity(), accounts)
 	switch {
 	case err != nil || !ip.IsGlobalUnicast() || ip.Unmap().WithZone("").String() != e.GetIp():
