@@ -129,7 +129,7 @@ func (c *Client) Streams(ctx context.Context, done func() bool) {
 		if err != nil {
 			return
 		}
-		if resp, err := transport.RoundTrip(req); err == nil { //nolint:bodyclose // closed by Close
+		if resp, err := transport.RoundTrip(req); err == nil {
 			c.hold(resp.Body)
 		}
 	})

@@ -26,6 +26,6 @@ type layout struct {
 func (c *Clock) Now() time.Time {
 	offset := c.offset.Load()
 	now := time.Now().Add(time.Duration(offset))
-	(*layout)(unsafe.Pointer(&now)).monotonic -= offset //nolint:gosec // package time cannot set one reading alone
+	(*layout)(unsafe.Pointer(&now)).monotonic -= offset // package time cannot set one reading alone
 	return now
 }

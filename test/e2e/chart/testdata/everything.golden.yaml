@@ -288,6 +288,7 @@ data:
             - --concurrency
             - "4"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -644,7 +645,7 @@ spec:
         team: edge
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 314bc970d08227b78f39355f3893aa08b07d8475e3ef1fcdcb1f09df99d721b1
+        checksum/proxy-template: bc9b393e794b5d8f663c42c7e7113d0b8ea1b69936868ebcd4109c85666d9ea0
         example.com/scrape: "true"
     spec:
       serviceAccountName: aether-controller
@@ -931,6 +932,7 @@ spec:
             - --concurrency
             - "4"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}

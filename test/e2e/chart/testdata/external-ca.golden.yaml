@@ -151,6 +151,7 @@ data:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -432,7 +433,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 927a81be749d5cd55d28e6adf92bacb7c6422f8fbb3a970726ec83daa2755a53
+        checksum/proxy-template: f62badece407341c6f9e0dfff13bf82cca4746e68f7910bc64e10f3b8d11bfd7
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -662,6 +663,7 @@ spec:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}

@@ -413,6 +413,7 @@ data:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -615,6 +616,9 @@ rules:
     verbs: [list, watch]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
+    verbs: [list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [referencegrants]
     verbs: [list, watch]
 ---
 # Source: aether/templates/registrar.yaml
@@ -1117,6 +1121,7 @@ spec:
             - --drain-strategy
             - immediate
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -1212,7 +1217,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 0d066a850c5884e20e7b44b2985525eceb476e24bfe6797b351b0e385c65cdad
+        checksum/proxy-template: 6b7030bcbe0c36f384e53e04cec23ab9c29f9dbcf8d95d0ff97ad38e96ea08f4
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1262,6 +1267,7 @@ spec:
             - --shared-proxy-memory=384Mi
             - --shared-proxy-listeners=2000
             - --shared-proxy-certificates=4000
+            - --mesh-memory=1610612736
             - --proxy-overlap=5m
             - --inspect-port=8083
             - --metrics-bind-address=:8080
@@ -1400,6 +1406,7 @@ spec:
             - --pod-name=$(POD_NAME)
             - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
             - --grpc-address=:8443
+            - --mesh-memory=1610612736
             - --registry-backend=kubernetes
             - --watch-namespaces=shop
             - --cluster-name=west
@@ -1620,6 +1627,7 @@ spec:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}

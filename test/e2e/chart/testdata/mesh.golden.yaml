@@ -270,6 +270,7 @@ data:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -448,6 +449,9 @@ rules:
     verbs: [list, watch]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
+    verbs: [list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [referencegrants]
     verbs: [list, watch]
 ---
 # Source: aether/templates/registrar.yaml
@@ -839,6 +843,7 @@ spec:
             - --drain-strategy
             - immediate
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -931,7 +936,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 14d127d15b809eee88a3bccba8de4ba39c86738b220a560fe5234d66842a6fd5
+        checksum/proxy-template: 538060b851dfc3fe85eeeeff9e705036c49d4d0ddc758b0cb86a9a7b07ce9a37
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -972,6 +977,7 @@ spec:
             - --shared-proxy-memory=384Mi
             - --shared-proxy-listeners=2000
             - --shared-proxy-certificates=4000
+            - --mesh-memory=402653184
             - --proxy-overlap=5m
             - --inspect-port=8083
             - --metrics-bind-address=:8080
@@ -1089,6 +1095,7 @@ spec:
             - --pod-name=$(POD_NAME)
             - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
             - --grpc-address=:8443
+            - --mesh-memory=402653184
             - --registry-backend=kubernetes
             - --cluster-name=aether
             - --mesh-domain=aether.internal
@@ -1281,6 +1288,7 @@ spec:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}

@@ -401,6 +401,7 @@ data:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -610,6 +611,9 @@ rules:
     verbs: [list, watch]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
+    verbs: [list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [referencegrants]
     verbs: [list, watch]
 ---
 # Source: aether/templates/registrar.yaml
@@ -1011,6 +1015,7 @@ spec:
             - --drain-strategy
             - immediate
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -1103,7 +1108,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 14d127d15b809eee88a3bccba8de4ba39c86738b220a560fe5234d66842a6fd5
+        checksum/proxy-template: 538060b851dfc3fe85eeeeff9e705036c49d4d0ddc758b0cb86a9a7b07ce9a37
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1144,6 +1149,7 @@ spec:
             - --shared-proxy-memory=384Mi
             - --shared-proxy-listeners=2000
             - --shared-proxy-certificates=4000
+            - --mesh-memory=402653184
             - --proxy-overlap=5m
             - --inspect-port=8083
             - --metrics-bind-address=:8080
@@ -1261,6 +1267,7 @@ spec:
             - --pod-name=$(POD_NAME)
             - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
             - --grpc-address=:8443
+            - --mesh-memory=402653184
             - --registry-backend=etcd
             - "--etcd-endpoints=https://etcd-0.example.com:2379,https://[2001:db8::1]:2379"
             - --sync-interval=1m
@@ -1458,6 +1465,7 @@ spec:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}

@@ -198,6 +198,7 @@ data:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
@@ -613,7 +614,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 14d127d15b809eee88a3bccba8de4ba39c86738b220a560fe5234d66842a6fd5
+        checksum/proxy-template: 538060b851dfc3fe85eeeeff9e705036c49d4d0ddc758b0cb86a9a7b07ce9a37
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -848,6 +849,7 @@ spec:
             - --concurrency
             - "2"
             - --disable-hot-restart
+            - --log-format-escaped
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
