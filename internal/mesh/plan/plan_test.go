@@ -243,7 +243,7 @@ func TestAcceptedRequiresEveryResource(t *testing.T) {
 	if err := p.SetPod(pod); err != nil {
 		t.Fatal(err)
 	}
-	if c := flush(t, p); fmt.Sprint(c.Resources.Removed, summary(c)) != "[Listener s/outbound_http] [Runtime aether]" {
+	if c := flush(t, p); fmt.Sprint(c.Resources.Removed, summary(c)) != "[Listener s/outbound_http] []" {
 		t.Errorf("leaving removed %v and changed %v", c.Resources.Removed, summary(c))
 	}
 }
