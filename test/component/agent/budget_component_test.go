@@ -44,7 +44,9 @@ func TestNoisyPodLosesOnlyItsOwnConnections(t *testing.T) {
 			f.Connections(ctx, flood.Empty, func() bool { return f.Opened() >= connectionLimit })
 		}},
 		{"stalled TCP streams", addressOf(r.web, probePort), "MeshMemoryExceeded", func(ctx context.Context, f *flood.Client) {
-			f.Connections(ctx, flood.Endless, twiceTheLimit())
+			// The kernel takes most of the data, so only this many streams also fill Envoy's heap.
+			sent := twiceTheLimit()
+			f.Connections(ctx, flood.Endless, func() bool { return sent() && f.Opened() >= 230 })
 		}},
 		{"stalled HTTP/1 downloads", serviceAddress(), "", func(ctx context.Context, f *flood.Client) { f.Connections(ctx, flood.Endless, twiceTheLimit()) }},
 		{"stalled HTTP/2 downloads", serviceAddress(), "", func(ctx context.Context, f *flood.Client) { f.Streams(ctx, twiceTheLimit()) }},

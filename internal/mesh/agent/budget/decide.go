@@ -159,18 +159,19 @@ func (s *socket) source() source {
 }
 
 // choose returns sockets of the heaviest namespace that together hold an amount. They belong to the heaviest
-// source first, so that a pod that is flooded by one caller keeps its other callers. Stalled connections
-// precede the others, and new ones precede old ones.
+// pod first, and there to the heaviest source, so that a pod that is flooded by one caller keeps its other callers.
+// Stalled connections precede the others, and new ones precede old ones.
 //
 // It returns only accepted sockets and those with unsent data. Envoy does not notice that the other socket of a
 // stalled connection was closed, because it has stopped reading there.
 func choose(sockets []socket, of weight, amount int64) []socket {
 	namespace, _ := heaviest(sockets, of)
 	var candidates []socket
-	sums := map[source]int64{}
+	pods, sums := map[*Pod]int64{}, map[source]int64{}
 	for i := range sockets {
 		if s := &sockets[i]; s.pod.Namespace == namespace && (s.Listener != 0 || s.Unsent) && of(s) > 0 {
 			candidates = append(candidates, *s)
+			pods[s.pod] += of(s)
 			sums[s.source()] += of(s)
 		}
 	}
@@ -181,7 +182,7 @@ func choose(sockets []socket, of weight, amount int64) []socket {
 		return 0
 	}
 	slices.SortFunc(candidates, func(a, b socket) int {
-		return cmp.Or(cmp.Compare(sums[b.source()], sums[a.source()]), stalled(b)-stalled(a), cmp.Compare(b.Inode, a.Inode))
+		return cmp.Or(cmp.Compare(pods[b.pod], pods[a.pod]), cmp.Compare(sums[b.source()], sums[a.source()]), stalled(b)-stalled(a), cmp.Compare(b.Inode, a.Inode))
 	})
 	n := 0
 	for ; n < len(candidates) && amount > 0; n++ {

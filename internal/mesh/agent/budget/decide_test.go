@@ -112,3 +112,15 @@ func TestSocketsAreListedOnlyAfterGrowth(t *testing.T) {
 	e.now.kernel += 800 * mib
 	expect("after further growth", true)
 }
+
+func TestAServerWithManyCallersIsHeavierThanItsSibling(t *testing.T) {
+	server := podIn("a", "server")
+	sockets := idle(podIn("a", "sibling"), 100)
+	for i := range 200 {
+		sockets = append(sockets, calledBy(fmt.Sprint("10.0.0.", i), idle(server, 5))...)
+	}
+	_, chosen := Limits{Connections: 1000}.decide(measure(0, 0, sockets), sockets)
+	if len(chosen) == 0 || slices.ContainsFunc(chosen, func(s socket) bool { return s.pod != server }) {
+		t.Errorf("%d sockets are closed, want some and only the server's", len(chosen))
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
 	"aether.io/aether/internal/mesh/agent/budget"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
@@ -29,10 +30,13 @@ func (r *Reconciler) publishServed() {
 	r.served.Store(&served)
 }
 
+// joined returns about when the pod joined the mesh. The sandbox's file keeps that time across agents.
+func (p *pod) joined() time.Time { return cmp.Or(p.sandbox.Since, p.known) }
+
 // admitGrants limits the grants that the pods of each namespace have on the node, because each is a filter
 // chain in Envoy. Older pods come first, and current grants before former ones. An omitted grant is denied.
 func (r *Reconciler) admitGrants() {
-	pods := slices.SortedFunc(maps.Values(r.pods), func(a, b *pod) int { return cmp.Or(a.known.Compare(b.known), cmp.Compare(a.uid, b.uid)) })
+	pods := slices.SortedFunc(maps.Values(r.pods), func(a, b *pod) int { return cmp.Or(a.joined().Compare(b.joined()), cmp.Compare(a.uid, b.uid)) })
 	pods = slices.DeleteFunc(pods, func(p *pod) bool {
 		free := r.c.MaxGrants == 0 || p.Access == nil || p.want.Listeners == lifecycle.NoListeners
 		if free {

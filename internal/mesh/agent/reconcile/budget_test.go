@@ -38,6 +38,11 @@ func TestGrantsOfANamespaceAreLimited(t *testing.T) {
 	unchanged := r.pods["other"].admitted
 	add("shop", "a-new", 4, 0)
 	expect(map[string]string{"old": "4+0", "middle": "4+0", "a-new": "2+0"}, "a-new MeshGrantsExceeded")
+	// After a restart, the agent learns of all pods at once.
+	for i, name := range []string{"old", "middle", "a-new"} {
+		r.pods[name].known, r.pods[name].sandbox.Since = time.Unix(100, 0), time.Unix(int64(i), 0)
+	}
+	expect(map[string]string{"old": "4+0", "middle": "4+0", "a-new": "2+0"}, "a-new MeshGrantsExceeded", "a-new MeshGrantsExceeded")
 	if r.pods["other"].admitted != unchanged {
 		t.Error("the access of another namespace's pod was replaced")
 	}
