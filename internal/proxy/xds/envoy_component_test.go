@@ -44,6 +44,7 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/programs"
+	"aether.io/aether/test/framework/wait"
 )
 
 const bootstrap = `
@@ -535,6 +536,8 @@ func TestPortConflictAfterEnvoyRestartIsRetried(t *testing.T) {
 	r.until("the listener is rejected", func(o resource.Observed) bool { return len(o.Refused) == 1 && o.EnvoyConnected })
 	taken.Close()
 	r.until("the listener is back", func(o resource.Observed) bool { return len(o.Refused) == 0 && len(o.BoundPorts) == 1 })
+	// The last poll may have seen the test's own socket on the port.
+	wait.For(t, "Envoy accepts connections", func() error { _, err := r.try(host(0)); return err })
 	r.want(host(0), 200)
 }
 
