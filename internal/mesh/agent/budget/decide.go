@@ -1,11 +1,7 @@
 package budget
 
 import (
-	"cmp"
-	"maps"
 	"math"
-	"net/netip"
-	"slices"
 	"time"
 
 	"aether.io/aether/internal/envoy/hcm"
@@ -99,27 +95,13 @@ func connectionsOf(s *socket) int64 { return int64(min(s.Listener, 1)) }
 // socketsOf counts both sockets of a connection for the accepted one, because closing it frees both.
 func socketsOf(s *socket) int64 { return 2 * connectionsOf(s) }
 
-// heaviest returns the namespace that holds the most of a resource, and the amount.
-func heaviest(sockets []socket, of weight) (namespace string, amount int64) {
-	sums := map[string]int64{}
-	for i := range sockets {
-		sums[sockets[i].pod.Namespace] += of(&sockets[i])
-	}
-	for _, name := range slices.Sorted(maps.Keys(sums)) {
-		if sums[name] > amount {
-			namespace, amount = name, sums[name]
-		}
-	}
-	return namespace, amount
-}
-
 func measure(heap, cached int64, sockets []socket) usage {
 	u := usage{heap: heap, cached: cached, sockets: int64(len(sockets))}
 	for i := range sockets {
 		u.kernel += socketSize + sockets[i].Memory
 		u.connections += connectionsOf(&sockets[i])
 	}
-	_, u.heaviest = heaviest(sockets, bytesOf)
+	_, u.heaviest = heaviest(candidates(sockets, bytesOf))
 	return u
 }
 
@@ -143,50 +125,4 @@ func (l Limits) decide(u usage, sockets []socket) (resource, []socket) {
 		return descriptors, choose(sockets, socketsOf, u.sockets-l.Sockets+l.Sockets/marginDivisor)
 	}
 	return memory, nil
-}
-
-// source is the cause of a group of connections: a pod itself, or one of its callers.
-type source struct {
-	pod    *Pod
-	caller netip.Addr // invalid for the pod itself
-}
-
-func (s *socket) source() source {
-	if s.Listener == s.pod.Slot.Port(mesh.InboundPort) {
-		return source{s.pod, s.Peer}
-	}
-	return source{pod: s.pod}
-}
-
-// choose returns sockets of the heaviest namespace that together hold an amount. They belong to the heaviest
-// pod first, and there to the heaviest source, so that a pod that is flooded by one caller keeps its other callers.
-// Stalled connections precede the others, and new ones precede old ones.
-//
-// It returns only accepted sockets and those with unsent data. Envoy does not notice that the other socket of a
-// stalled connection was closed, because it has stopped reading there.
-func choose(sockets []socket, of weight, amount int64) []socket {
-	namespace, _ := heaviest(sockets, of)
-	var candidates []socket
-	pods, sums := map[*Pod]int64{}, map[source]int64{}
-	for i := range sockets {
-		if s := &sockets[i]; s.pod.Namespace == namespace && (s.Listener != 0 || s.Unsent) && of(s) > 0 {
-			candidates = append(candidates, *s)
-			pods[s.pod] += of(s)
-			sums[s.source()] += of(s)
-		}
-	}
-	stalled := func(s socket) int {
-		if s.Unsent {
-			return 1
-		}
-		return 0
-	}
-	slices.SortFunc(candidates, func(a, b socket) int {
-		return cmp.Or(cmp.Compare(pods[b.pod], pods[a.pod]), cmp.Compare(sums[b.source()], sums[a.source()]), stalled(b)-stalled(a), cmp.Compare(b.Inode, a.Inode))
-	})
-	n := 0
-	for ; n < len(candidates) && amount > 0; n++ {
-		amount -= of(&candidates[n])
-	}
-	return candidates[:n]
 }

@@ -38,10 +38,15 @@ func calledBy(caller string, sockets []socket) []socket {
 
 func TestOnlyTheHeaviestLoseConnections(t *testing.T) {
 	noisy, sibling, neighbor := podIn("a", "noisy"), podIn("a", "sibling"), podIn("b", "neighbor")
-	var replicas []socket
+	var replicas, flooded []socket
 	for range 40 {
 		replicas = append(replicas, stalled(podIn("a", "replica"), 20)...)
+		server := podIn("a", "server")
+		flooded = slices.Concat(flooded, calledBy("10.0.0.1", stalled(server, 20)), calledBy("10.0.0.2", idle(server, 1)))
 	}
+	// Envoy has stopped reading these sockets, or has not yet noticed that their callers are gone.
+	unread := slices.Repeat([]socket{{sockdiag.Socket{Memory: 6 * mib}, neighbor}}, 130)
+	otherCaller := calledBy("10.0.0.2", idle(neighbor, 3))
 	for name, tt := range map[string]struct {
 		limits   Limits
 		heap     int64
@@ -60,6 +65,11 @@ func TestOnlyTheHeaviestLoseConnections(t *testing.T) {
 		"a server keeps its other callers": {
 			defaults, 400 * mib, slices.Concat(calledBy("10.0.0.1", stalled(neighbor, 800)), calledBy("10.0.0.2", stalled(neighbor, 20))), memory, []string{"neighbor stalled from 10.0.0.1"},
 		},
+		"many flooded servers keep their other callers": {defaults, 400 * mib, flooded, memory, []string{"server stalled from 10.0.0.1"}},
+		"receive buffers count for the stalled connections": {
+			defaults, 100 * mib, slices.Concat(calledBy("10.0.0.1", stalled(neighbor, 130)), unread, otherCaller), memory, []string{"neighbor stalled from 10.0.0.1"},
+		},
+		"nobody pays for the buffers of closed connections": {defaults, 100 * mib, slices.Concat(unread, otherCaller), memory, nil},
 		"light pods do not pay for an overload with another cause": {defaults, 750 * mib, stalled(neighbor, 40), memory, nil},
 		"the connection limit is available in full":                {Limits{Connections: 1000}, 0, idle(noisy, 1000), memory, nil},
 		"one connection more":                                      {Limits{Connections: 1000}, 0, slices.Concat(idle(noisy, 901), idle(neighbor, 100)), connections, []string{"noisy idle"}},
