@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -182,21 +181,39 @@ func fallsBackToList(o metav1.ListOptions, err error) bool {
 	return err != nil && o.SendInitialEvents != nil && !utilnet.IsConnectionRefused(err) && !apierrors.IsTooManyRequests(err)
 }
 
-// toleratedNotFound is the number of consecutive 404 responses that are not a fault. An API server
-// changes the versions it serves slightly before or after the CRD's event arrives.
-const toleratedNotFound = 3
+// toleratedNotFound is how long consecutive 404 responses are not a fault. An API server changes the
+// versions it serves before or after the CRD's event arrives, and a busy one takes seconds.
+const toleratedNotFound = 10 * time.Second
+
+// notFoundStreak tracks consecutive 404 responses.
+type notFoundStreak struct {
+	mu    sync.Mutex
+	began time.Time // zero after a success
+}
+
+// tolerates records the result of a request, and reports whether it is a 404 that is not yet a fault.
+func (n *notFoundStreak) tolerates(err error) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if err == nil {
+		n.began = time.Time{}
+	}
+	if !apierrors.IsNotFound(err) {
+		return false
+	}
+	if n.began.IsZero() {
+		n.began = time.Now()
+	}
+	return time.Since(n.began) < toleratedNotFound
+}
 
 // resultRecorder returns a function that calls recordResult, except for routine errors.
 func (s *Source) resultRecorder(k kind) func(context.Context, error) {
-	var notFound atomic.Int64
+	var notFound notFoundStreak
 	return func(ctx context.Context, err error) {
-		if err == nil {
-			notFound.Store(0)
+		if !notFound.tolerates(err) && !errors.Is(ctx.Err(), context.Canceled) {
+			s.recordResult(k, ignoreExpired(err))
 		}
-		if errors.Is(ctx.Err(), context.Canceled) || apierrors.IsNotFound(err) && notFound.Add(1) <= toleratedNotFound {
-			return
-		}
-		s.recordResult(k, ignoreExpired(err))
 	}
 }
 
