@@ -127,6 +127,18 @@ func TestTraceNamesInvalidDocumentsAndEscapesText(t *testing.T) {
 	}
 }
 
+func TestTraceNamesDroppedAddresses(t *testing.T) {
+	example, err := os.ReadFile("../routing/analyze/code/examples/AET2110.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, _, _ := strings.Cut(string(example), "#### fixed")
+	out, _, err := execute(t, in, "trace", "http://a/", "-")
+	if want := "backend default/shop:80: dropped 169.254.0.10 in EndpointSlice shop"; err != nil || !strings.Contains(out, want) {
+		t.Errorf("%v: output lacks %q:\n%s", err, want, out)
+	}
+}
+
 func TestTraceFollowsSessions(t *testing.T) {
 	for cookie, want := range map[string]string{"a=b": "default/new:80", "a=b; cart-backend=371986c64ba5": "default/old:80"} {
 		out, _, err := execute(t, "", "trace", "http://shop.example.com:8080/cart", "-H", "Cookie: "+cookie, "-o", "json", "../../examples/features/session-persistence")

@@ -175,3 +175,37 @@ func TestEnrolledPodOfAnotherNamespaceNeedsAGrant(t *testing.T) {
 		}
 	}
 }
+
+func TestClientCertificateForAPodOfAnotherNamespaceNeedsAGrant(t *testing.T) {
+	r := newReplicaOf(t, serviceParentConfig())
+	r.apply(readManifests(t, "testdata/client-certificate.in.yaml")...)
+	r.apply(objectsOf(t, `{kind: Pod, metadata: {namespace: bank, name: vault}, status: {podIPs: [{ip: 10.0.0.7}]}}`,
+		`{kind: EndpointSlice, metadata: {name: foreign, labels: {kubernetes.io/service-name: secure}}, addressType: IPv4,
+  ports: [{name: https, port: 8443}], endpoints: [{addresses: [10.0.0.7], targetRef: {kind: Pod, name: disguise}}]}`)...)
+	dialers := func() (clusters []string) {
+		for _, res := range r.resources[scope.SharedPool()] {
+			if bytes.Contains(res.Payload, []byte("10.0.0.7")) {
+				clusters = append(clusters, res.Name.Name)
+			}
+		}
+		return clusters
+	}
+	if got := dialers(); len(got) != 1 || strings.Contains(got[0], "client") {
+		t.Errorf("without a grant, %q dial the pod; want only the cluster without a certificate", got)
+	}
+	r.apply(objectsOf(t, `{kind: ReferenceGrant, metadata: {namespace: bank, name: grant}, spec: {
+  from: [{group: discovery.k8s.io, kind: EndpointSlice, namespace: shop}], to: [{group: "", kind: Pod}]}}`)...)
+	if got := dialers(); len(got) != 3 {
+		t.Errorf("with a grant, %q dial the pod; want also the clusters of both certificates", got)
+	}
+}
+
+func TestAuthPolicyReportsItsDroppedAddresses(t *testing.T) {
+	r := newOnKubernetes(t)
+	r.apply(objectsOf(t, sliceWith("bad", "FQDN", "127.0.0.9"), `{kind: AuthPolicy, metadata: {name: check}, spec: {
+  targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: route}], external: {protocol: HTTP, backendRef: {name: shop, port: 80}}}}`)...)
+	status := r.statuses[object.Key{Kind: object.AuthPolicy, Namespace: "shop", Name: "check"}].Value.(*gatewayv1.PolicyStatus)
+	if got := status.Ancestors[0].Conditions[0].Message; r.sharedProxiesHave("127.0.0.9") || !strings.Contains(got, "127.0.0.9 in EndpointSlice bad") {
+		t.Errorf("the address is in use, or the policy does not report it: %q", got)
+	}
+}

@@ -31,14 +31,21 @@ spec:
 	return text
 }
 
+// releasedChart returns the path of a release's chart.
+func (s seedRig) releasedChart(of build.Release) string {
+	s.Helper()
+	dir := s.TempDir()
+	export := exec.CommandContext(s.Context(), "sh", "-ec", `git -C ../../.. archive "$1" charts/aether | tar -x -C "$2"`, "sh", of.Commit, dir)
+	if out, err := export.CombinedOutput(); err != nil {
+		s.Fatalf("export the released chart (a shallow clone needs git fetch --unshallow): %v\n%s", err, out)
+	}
+	return filepath.Join(dir, "charts/aether")
+}
+
 // With --reuse-values, Helm renders this chart with the released chart's defaults, so every newer value is absent.
 func TestUpgradeReusesValuesOfReleasedChart(t *testing.T) {
-	s, old := newSeedRig(t), t.TempDir()
-	export := exec.CommandContext(t.Context(), "sh", "-ec", `git -C ../../.. archive "$1" charts/aether | tar -x -C "$2"`, "sh", build.FirstRelease().Commit, old)
-	if out, err := export.CombinedOutput(); err != nil {
-		t.Fatalf("export the released chart (a shallow clone needs git fetch --unshallow): %v\n%s", err, out)
-	}
-	s.helm("install", release.Name, filepath.Join(old, "charts/aether"))
+	s := newSeedRig(t)
+	s.helm("install", release.Name, s.releasedChart(build.FirstRelease()))
 	upgrade := []string{"upgrade", release.Name, s.chart, "--reuse-values"}
 	mayCreateDeployments := func() bool {
 		t.Helper()
