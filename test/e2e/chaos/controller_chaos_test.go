@@ -36,17 +36,22 @@ type controller struct {
 func (r *rig) controllers() (out []controller) {
 	r.Helper()
 	for pod, address := range r.pods("controller") {
-		c := controller{pod: pod, address: address}
-		r.eventually(pod+" runs", func(ctx context.Context) error {
-			_, err := r.metric(ctx, address, leaderMetric)
-			if err == nil {
-				c.pid, err = process.InContainer(r.field(ctx, "pod/"+pod, release.Namespace, "{.status.containerStatuses[0].containerID}"), "aether-controller")
-			}
-			return err
-		})
-		out = append(out, c)
+		out = append(out, r.running(controller{pod: pod, address: address}))
 	}
 	return out
+}
+
+// running waits until a replica runs, and returns it with its current process.
+func (r *rig) running(c controller) controller {
+	r.Helper()
+	r.eventually(c.pod+" runs", func(ctx context.Context) error {
+		_, err := r.metric(ctx, c.address, leaderMetric)
+		if err == nil {
+			c.pid, err = process.InContainer(r.field(ctx, "pod/"+c.pod, release.Namespace, "{.status.containerStatuses[0].containerID}"), "aether-controller")
+		}
+		return err
+	})
+	return c
 }
 
 const leaderMetric = "aether_leader"

@@ -123,14 +123,18 @@ func (r *rig) rotateAndKill() {
 		for _, step := range []string{"prepare", "sign", "switch"} {
 			inStep := `coxswain_discovery_ca_rotation_step{step="` + step + `"}`
 			leader := r.leader(replicas, inStep)
+			if leader.pid == 0 {
+				leader = r.running(leader)
+			}
 			r.killController(leader, "in step "+step)
 			// Nothing advances the rotation until the Lease expires, so the other replica must stay in the step.
-			for _, c := range replicas {
-				if c != leader {
+			for i, c := range replicas {
+				if c.pod == leader.pod {
+					replicas[i].pid = 0 // the other replica could finish the rotation during a wait for the restart
+				} else if c.pid != 0 {
 					r.waitForMetricAbove(c.address, inStep, 0)
 				}
 			}
-			replicas = r.controllers()
 		}
 		if err := cmd.Wait(); err != nil {
 			r.Errorf("aetherctl ca rotate: %v: %s", err, &stderr)
