@@ -30,8 +30,10 @@ type Settings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The namespaces whose pods belong in the mesh, sorted.
 	ManagedNamespaces []string `protobuf:"bytes,1,rep,name=managed_namespaces,json=managedNamespaces,proto3" json:"managed_namespaces,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Those of them whose Services get HTTP handling only on demand, sorted.
+	OnDemandNamespaces []string `protobuf:"bytes,2,rep,name=on_demand_namespaces,json=onDemandNamespaces,proto3" json:"on_demand_namespaces,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Settings) Reset() {
@@ -67,6 +69,13 @@ func (*Settings) Descriptor() ([]byte, []int) {
 func (x *Settings) GetManagedNamespaces() []string {
 	if x != nil {
 		return x.ManagedNamespaces
+	}
+	return nil
+}
+
+func (x *Settings) GetOnDemandNamespaces() []string {
+	if x != nil {
+		return x.OnDemandNamespaces
 	}
 	return nil
 }
@@ -611,6 +620,10 @@ type Service struct {
 	// The addresses of the enrolled pods behind a headless Service, sorted. They include both IP families,
 	// and do not depend on the Service's ports. Empty if the Service has a cluster IP.
 	HeadlessIps []string `protobuf:"bytes,9,rep,name=headless_ips,json=headlessIps,proto3" json:"headless_ips,omitempty"`
+	// Whether the Service gets HTTP handling only on demand. Absent if its namespace decides.
+	HttpOnDemand *bool `protobuf:"varint,10,opt,name=http_on_demand,json=httpOnDemand,proto3,oneof" json:"http_on_demand,omitempty"`
+	// The addresses of the Service's load balancer that kube-proxy intercepts, sorted.
+	LoadBalancerIps []string `protobuf:"bytes,11,rep,name=load_balancer_ips,json=loadBalancerIps,proto3" json:"load_balancer_ips,omitempty"`
 	// Whether the Service has a cluster IP and the label aether.io/export=true. Only such a Service is
 	// published to other clusters and has remote endpoints.
 	Exported bool `protobuf:"varint,16,opt,name=exported,proto3" json:"exported,omitempty"`
@@ -713,6 +726,20 @@ func (x *Service) GetHeadlessIps() []string {
 	return nil
 }
 
+func (x *Service) GetHttpOnDemand() bool {
+	if x != nil && x.HttpOnDemand != nil {
+		return *x.HttpOnDemand
+	}
+	return false
+}
+
+func (x *Service) GetLoadBalancerIps() []string {
+	if x != nil {
+		return x.LoadBalancerIps
+	}
+	return nil
+}
+
 func (x *Service) GetExported() bool {
 	if x != nil {
 		return x.Exported
@@ -736,6 +763,10 @@ type Port struct {
 	// The endpoints in every state, sorted by address and port. A pod has one for each IP family of the
 	// cluster IPs. A headless Service has only those of its primary family.
 	Endpoints []*Endpoint `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	// Whether the port's appProtocol or name declares a protocol that is neither HTTP nor TLS.
+	Opaque bool `protobuf:"varint,4,opt,name=opaque,proto3" json:"opaque,omitempty"`
+	// 0 if the port has none.
+	NodePort uint32 `protobuf:"varint,5,opt,name=node_port,json=nodePort,proto3" json:"node_port,omitempty"`
 	// The enrolled endpoints in other clusters, sorted by cluster, address and port. They receive calls
 	// only if no local endpoint can. They have no node and no zone.
 	RemoteEndpoints []*Endpoint `protobuf:"bytes,16,rep,name=remote_endpoints,json=remoteEndpoints,proto3" json:"remote_endpoints,omitempty"`
@@ -792,6 +823,20 @@ func (x *Port) GetEndpoints() []*Endpoint {
 		return x.Endpoints
 	}
 	return nil
+}
+
+func (x *Port) GetOpaque() bool {
+	if x != nil {
+		return x.Opaque
+	}
+	return false
+}
+
+func (x *Port) GetNodePort() uint32 {
+	if x != nil {
+		return x.NodePort
+	}
+	return 0
 }
 
 func (x *Port) GetRemoteEndpoints() []*Endpoint {
@@ -947,10 +992,13 @@ func (x *Endpoint) GetForNodes() []string {
 	return nil
 }
 
-// Topology is the location of a node that has a zone label. Scope: Registry. Resource name: the node.
+// Topology is the location of a node that has a zone label or an address. Scope: Registry. Resource
+// name: the node.
 type Topology struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Zone  string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	// The node's internal and external addresses, sorted.
+	Ips           []string `protobuf:"bytes,2,rep,name=ips,proto3" json:"ips,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -990,6 +1038,13 @@ func (x *Topology) GetZone() string {
 		return x.Zone
 	}
 	return ""
+}
+
+func (x *Topology) GetIps() []string {
+	if x != nil {
+		return x.Ips
+	}
+	return nil
 }
 
 // Peer is the enrolled pod that owns an address. Scope: Registry. Resource name: the address.
@@ -1089,9 +1144,10 @@ var File_api_mesh_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
-	"\x16api/mesh/v1/mesh.proto\x12\x10coxswain.mesh.v1\"9\n" +
+	"\x16api/mesh/v1/mesh.proto\x12\x10coxswain.mesh.v1\"k\n" +
 	"\bSettings\x12-\n" +
-	"\x12managed_namespaces\x18\x01 \x03(\tR\x11managedNamespaces\"\x98\x02\n" +
+	"\x12managed_namespaces\x18\x01 \x03(\tR\x11managedNamespaces\x120\n" +
+	"\x14on_demand_namespaces\x18\x02 \x03(\tR\x12onDemandNamespaces\"\x98\x02\n" +
 	"\tTelemetry\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12.\n" +
 	"\x13access_logs_enabled\x18\x02 \x01(\bR\x11accessLogsEnabled\x12B\n" +
@@ -1134,7 +1190,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"Enrollment\x12\x16\n" +
 	"\x06meshed\x18\x01 \x01(\bR\x06meshed\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\x83\x03\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xed\x03\n" +
 	"\aService\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -1146,13 +1202,19 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
 	"node_local\x18\a \x01(\bR\tnodeLocal\x12,\n" +
 	"\x05ports\x18\b \x03(\v2\x16.coxswain.mesh.v1.PortR\x05ports\x12!\n" +
-	"\fheadless_ips\x18\t \x03(\tR\vheadlessIps\x12\x1a\n" +
+	"\fheadless_ips\x18\t \x03(\tR\vheadlessIps\x12)\n" +
+	"\x0ehttp_on_demand\x18\n" +
+	" \x01(\bH\x00R\fhttpOnDemand\x88\x01\x01\x12*\n" +
+	"\x11load_balancer_ips\x18\v \x03(\tR\x0floadBalancerIps\x12\x1a\n" +
 	"\bexported\x18\x10 \x01(\bR\bexported\x121\n" +
-	"\x14overlapping_clusters\x18\x11 \x03(\tR\x13overlappingClusters\"\xaf\x01\n" +
+	"\x14overlapping_clusters\x18\x11 \x03(\tR\x13overlappingClustersB\x11\n" +
+	"\x0f_http_on_demand\"\xe4\x01\n" +
 	"\x04Port\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\rR\x04port\x12\x12\n" +
 	"\x04http\x18\x02 \x01(\bR\x04http\x128\n" +
-	"\tendpoints\x18\x03 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\tendpoints\x12E\n" +
+	"\tendpoints\x18\x03 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\tendpoints\x12\x16\n" +
+	"\x06opaque\x18\x04 \x01(\bR\x06opaque\x12\x1b\n" +
+	"\tnode_port\x18\x05 \x01(\rR\bnodePort\x12E\n" +
 	"\x10remote_endpoints\x18\x10 \x03(\v2\x1a.coxswain.mesh.v1.EndpointR\x0fremoteEndpoints\"\xd8\x02\n" +
 	"\bEndpoint\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
@@ -1168,9 +1230,10 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	" \x01(\tR\x04zone\x12\x18\n" +
 	"\acluster\x18\v \x01(\tR\acluster\x12\x1b\n" +
 	"\tfor_zones\x18\f \x03(\tR\bforZones\x12\x1b\n" +
-	"\tfor_nodes\x18\r \x03(\tR\bforNodes\"\x1e\n" +
+	"\tfor_nodes\x18\r \x03(\tR\bforNodes\"0\n" +
 	"\bTopology\x12\x12\n" +
-	"\x04zone\x18\x01 \x01(\tR\x04zone\"\xa4\x01\n" +
+	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x10\n" +
+	"\x03ips\x18\x02 \x03(\tR\x03ips\"\xa4\x01\n" +
 	"\x04Peer\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x10\n" +
 	"\x03uid\x18\x02 \x01(\tR\x03uid\x12\x1c\n" +
@@ -1229,6 +1292,7 @@ func file_api_mesh_v1_mesh_proto_init() {
 	if File_api_mesh_v1_mesh_proto != nil {
 		return
 	}
+	file_api_mesh_v1_mesh_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -14,6 +14,8 @@ const (
 	ManagedLabel = "aether.io/managed"
 	// MTLSLabel makes the pods of a managed namespace refuse plaintext if it is MTLSStrict.
 	MTLSLabel = "aether.io/mtls"
+	// HTTPLabel sets the HTTPMode of a namespace or a Service. That of the Service takes precedence.
+	HTTPLabel = "aether.io/http"
 	// ExportLabel merges a Service with its namesakes in other clusters if it is "true".
 	ExportLabel = "aether.io/export"
 )
@@ -63,6 +65,7 @@ const (
 	HTTPPort    = 18001 // loopback; receives connections to HTTP Service ports
 	TCPPort     = 18002 // loopback; receives connections to other Service ports
 	PodPort     = 18003 // loopback; receives connections to the addresses of enrolled pods
+	NodePort    = 18004 // loopback; receives connections to the node ports of Services
 	InboundPort = 18008 // mutual TLS from peers; the SNI is the target port in decimal
 )
 
@@ -72,9 +75,14 @@ const SocketMark = 0x1ae7
 // ALPNTCP is the ALPN protocol of opaque TCP streams on InboundPort. HTTP uses "h2" or "http/1.1".
 const ALPNTCP = "aether-tcp"
 
-// RetriableHeader marks a 503 response of the destination's Envoy that the caller's Envoy may retry: the
-// application never received the request, or it dropped an idempotent one without responding.
+// RetriableHeader marks a 503 response of the destination's Envoy that the caller's Envoy may retry.
 const RetriableHeader = "x-aether-retriable"
+
+// Values of RetriableHeader.
+const (
+	RetriableUnsent  = "true"    // the application never received the request
+	RetriableDropped = "dropped" // it may have read an idempotent request, and did not respond
+)
 
 // SourceNamespaceKey is the Envoy filter state key that holds the namespace of the calling pod.
 // Consumer routes match on it.

@@ -11,14 +11,29 @@ func IsTCP(port *corev1.ServicePort) bool {
 	return port.Protocol == "" || port.Protocol == corev1.ProtocolTCP
 }
 
-// DeclaresHTTP reports whether a Service port declares plaintext HTTP, by its appProtocol or else by
-// its name up to the first "-". The mesh never infers a protocol from traffic.
-func DeclaresHTTP(port *corev1.ServicePort) bool {
-	protocol, _, _ := strings.Cut(port.Name, "-")
+// protocolOf returns the port's appProtocol, or else its name up to the first "-", in lower case.
+func protocolOf(port *corev1.ServicePort) (protocol string, explicit bool) {
 	if port.AppProtocol != nil && *port.AppProtocol != "" {
-		protocol = *port.AppProtocol
+		return strings.ToLower(*port.AppProtocol), true
 	}
-	switch strings.ToLower(protocol) {
+	protocol, _, _ = strings.Cut(port.Name, "-")
+	return strings.ToLower(protocol), false
+}
+
+// DeclaresOpaque reports whether a Service port declares a protocol that is neither HTTP nor TLS. Among
+// names only "tcp" does, because others such as "web" or "metrics" often carry HTTP.
+func DeclaresOpaque(port *corev1.ServicePort) bool {
+	switch protocol, explicit := protocolOf(port); protocol {
+	case "https", "tls", "grpcs", "wss", "kubernetes.io/wss":
+		return false
+	default:
+		return IsTCP(port) && (protocol == "tcp" || explicit && !DeclaresHTTP(port))
+	}
+}
+
+// DeclaresHTTP reports whether a Service port declares plaintext HTTP. The mesh never infers HTTP from traffic.
+func DeclaresHTTP(port *corev1.ServicePort) bool {
+	switch protocol, _ := protocolOf(port); protocol {
 	case "http", "http2", "h2c", "grpc", "kubernetes.io/h2c", "kubernetes.io/ws":
 		return IsTCP(port)
 	}

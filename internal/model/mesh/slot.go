@@ -9,12 +9,12 @@ type Slot uint8
 // predecessor that is still draining.
 const Slots Slot = 3
 
-// Port returns the slot's counterpart of HTTPPort, TCPPort, PodPort or InboundPort.
+// Port returns the slot's counterpart of HTTPPort, TCPPort, PodPort, NodePort or InboundPort.
 func (s Slot) Port(base uint16) uint16 { return base + 10*uint16(s) }
 
 // Ports returns the ports of the slot, sorted.
 func (s Slot) Ports() []uint16 {
-	return []uint16{s.Port(HTTPPort), s.Port(TCPPort), s.Port(PodPort), s.Port(InboundPort)}
+	return []uint16{s.Port(HTTPPort), s.Port(TCPPort), s.Port(PodPort), s.Port(NodePort), s.Port(InboundPort)}
 }
 
 // ReservedPorts returns the ports of all slots, sorted.
