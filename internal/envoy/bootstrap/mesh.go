@@ -3,10 +3,14 @@ package bootstrap
 import (
 	bootstrapv3 "github.com/envoyproxy/go-control-plane/envoy/config/bootstrap/v3"
 	internalv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/bootstrap/internal_listener/v3"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
 )
+
+// internalBufferKiB limits the data between two listeners, which a stalled connection holds in addition.
+const internalBufferKiB = 64
 
 // configureMesh adds the settings of a node's Envoy.
 func configureMesh(m *bootstrapv3.Bootstrap) error {
@@ -16,7 +20,9 @@ func configureMesh(m *bootstrapv3.Bootstrap) error {
 
 	var p wire.Packer
 	listener, clusters := hcm.MirrorRelay(&p)
-	m.BootstrapExtensions = append(m.BootstrapExtensions, p.Extension("envoy.bootstrap.internal_listener", &internalv3.InternalListener{}))
+	m.BootstrapExtensions = append(m.BootstrapExtensions, p.Extension("envoy.bootstrap.internal_listener", &internalv3.InternalListener{
+		BufferSizeKb: wrapperspb.UInt32(internalBufferKiB),
+	}))
 	m.StaticResources.Listeners = append(m.StaticResources.Listeners, listener)
 	m.StaticResources.Clusters = append(m.StaticResources.Clusters, clusters...)
 	return p.Err()

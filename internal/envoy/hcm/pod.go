@@ -35,6 +35,7 @@ type Pod struct {
 	Namespace, Name string
 	Identity        string // SPIFFE ID
 	Inbound         bool
+	Relayed         bool   // inbound only: the connection has no TLS, because it comes through the pod's relay
 	Scope           string // inbound HTTP only: the name of the scope with [Pod.InboundRoutes]
 	Decision        string // inbound TCP only: Allowed, Denied, or empty if no AccessPolicy selects the pod
 	AccessLog       string // path of the JSON Lines access log; empty disables the file logger
@@ -66,10 +67,10 @@ func (p Pod) telemetry(tcp bool) telemetry {
 	}
 	t.addCommon()
 	t.add("direction", "aether.direction", p.Direction())
-	t.add("client_address", "client.address", "%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%")
+	t.add("client_address", "client.address", p.caller().address)
 	side := func(side, field, format string) { t.add(side+"_"+field, "aether."+side+"."+field, format) }
 	if p.Inbound {
-		side("source", "identity", "%DOWNSTREAM_PEER_URI_SAN%")
+		side("source", "identity", p.caller().identity)
 		side("destination", "identity", p.Identity)
 		side("destination", "namespace", p.Namespace)
 		side("destination", "pod", p.Name)

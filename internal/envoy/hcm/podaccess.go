@@ -46,20 +46,30 @@ func PrincipalMatcher(g mesh.Grant) *matcherv3.StringMatcher {
 	return wire.String(g.Principal, false)
 }
 
-// accessRules allows the requests that match a grant. The SNI is the port that Envoy dials.
+// accessRules allows the requests that match a grant. Each principal has one policy for connections with
+// mutual TLS, whose SNI is the port that Envoy dials, and one for relayed connections.
 func accessRules(grants []mesh.Grant) *rbacv3.RBACPerRoute {
 	policies := map[string]*rbacconfigv3.Policy{}
 	for _, g := range grants {
-		permission := &rbacconfigv3.Permission{Rule: &rbacconfigv3.Permission_Any{Any: true}}
-		if g.Port != 0 {
-			permission.Rule = &rbacconfigv3.Permission_RequestedServerName{RequestedServerName: wire.String(strconv.Itoa(int(g.Port)), false)}
+		allow := func(name string, caller *rbacconfigv3.Principal, port *rbacconfigv3.Permission) {
+			if g.Port == 0 {
+				port = &rbacconfigv3.Permission{Rule: &rbacconfigv3.Permission_Any{Any: true}}
+			}
+			if policies[name] == nil {
+				policies[name] = &rbacconfigv3.Policy{Principals: []*rbacconfigv3.Principal{caller}}
+			}
+			policies[name].Permissions = append(policies[name].Permissions, port)
 		}
-		if policies[g.Principal] == nil {
-			policies[g.Principal] = &rbacconfigv3.Policy{Principals: []*rbacconfigv3.Principal{{Identifier: &rbacconfigv3.Principal_Authenticated_{
+		allow(g.Principal,
+			&rbacconfigv3.Principal{Identifier: &rbacconfigv3.Principal_Authenticated_{
 				Authenticated: &rbacconfigv3.Principal_Authenticated{PrincipalName: PrincipalMatcher(g)},
-			}}}}
-		}
-		policies[g.Principal].Permissions = append(policies[g.Principal].Permissions, permission)
+			}},
+			&rbacconfigv3.Permission{Rule: &rbacconfigv3.Permission_RequestedServerName{RequestedServerName: wire.String(strconv.Itoa(int(g.Port)), false)}})
+		allow(g.Principal+" relayed",
+			&rbacconfigv3.Principal{Identifier: &rbacconfigv3.Principal_FilterState{FilterState: &matcherv3.FilterStateMatcher{
+				Key: CallerKey, Matcher: &matcherv3.FilterStateMatcher_StringMatch{StringMatch: PrincipalMatcher(g)},
+			}}},
+			&rbacconfigv3.Permission{Rule: &rbacconfigv3.Permission_DestinationPort{DestinationPort: g.Port}})
 	}
 	return &rbacv3.RBACPerRoute{Rbac: &rbacv3.RBAC{Rules: &rbacconfigv3.RBAC{Action: rbacconfigv3.RBAC_ALLOW, Policies: policies}}}
 }
@@ -79,7 +89,7 @@ func deniedRequest() *accesslogv3.AccessLogFilter {
 // denialReply replaces the body of a denial with one that names the caller and the port. The filter sets
 // its metadata only after the reply. Envoy's only other 403 is for CONNECT, which has no path.
 func (p Pod) denialReply() *hcmv3.ResponseMapper {
-	text := "no AccessPolicy in namespace " + p.Namespace + " allows %DOWNSTREAM_PEER_URI_SAN% to call port %REQUESTED_SERVER_NAME% of this pod"
+	text := "no AccessPolicy in namespace " + p.Namespace + " allows " + p.caller().identity + " to call port " + p.caller().port + " of this pod"
 	denial := all(status(accesslogv3.ComparisonFilter_EQ, 403, "aether.local_reply.denied"), headerMatches(":path", ".+"))
 	return &hcmv3.ResponseMapper{Filter: denial, BodyFormatOverride: &corev3.SubstitutionFormatString{
 		Format: &corev3.SubstitutionFormatString_TextFormatSource{TextFormatSource: wire.Text(text)},
@@ -99,12 +109,12 @@ func (p Pod) addAccess(t *telemetry) {
 	default:
 		decision = p.Decision
 	}
-	t.add("destination_port", "aether.destination.port", "%REQUESTED_SERVER_NAME%")
+	t.add("destination_port", "aether.destination.port", p.caller().port)
 	if decision != "" {
 		t.add("access_policy", "aether.access_policy", decision)
 	}
 	t.denialTags = []*statsv3.Config_Tag{
-		{Name: "source_identity", ValueFormat: "%DOWNSTREAM_PEER_URI_SAN%"},
+		{Name: "source_identity", ValueFormat: p.caller().identity},
 		{Name: "destination_identity", ValueFormat: p.Identity},
 		{Name: "destination_namespace", ValueFormat: p.Namespace},
 		{Name: "destination_pod", ValueFormat: p.Name},

@@ -1,12 +1,9 @@
 package hcm
 
 import (
-	"strings"
-
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
-	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
 	headersv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/header_mutation/v3"
 	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/rbac/v3"
@@ -14,7 +11,6 @@ import (
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	earlyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
 	casev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/header_formatters/preserve_case/v3"
-	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -69,7 +65,7 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 		PathWithEscapedSlashesAction: hcmv3.HttpConnectionManager_KEEP_UNCHANGED,
 		ServerHeaderTransformation:   hcmv3.HttpConnectionManager_PASS_THROUGH,
 		Proxy_100Continue:            true,
-		UpgradeConfigs:               []*hcmv3.HttpConnectionManager_UpgradeConfig{{UpgradeType: anyUpgrade}},
+		UpgradeConfigs:               []*hcmv3.HttpConnectionManager_UpgradeConfig{{UpgradeType: anyUpgrade}, {UpgradeType: "CONNECT"}},
 		LocalReplyConfig:             localReplies(),
 
 		StreamIdleTimeout:         never,
@@ -107,9 +103,9 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 }
 
 // MeshHTTP1 returns the HTTP/1 options of both ends of a hop. They preserve trailers, the case of header
-// names and the reason phrase.
+// names and the reason phrase, and accept any method. Envoy removes the Content-Length of a chunked message.
 func MeshHTTP1(p *wire.Packer) *corev3.Http1ProtocolOptions {
-	return &corev3.Http1ProtocolOptions{EnableTrailers: true, HeaderKeyFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat{
+	return &corev3.Http1ProtocolOptions{EnableTrailers: true, AllowCustomMethods: true, AllowChunkedLength: true, HeaderKeyFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat{
 		HeaderFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat_StatefulFormatter{
 			StatefulFormatter: p.Extension("preserve_case", &casev3.PreserveCaseFormatterConfig{ForwardReasonPhrase: true}),
 		},
@@ -147,11 +143,6 @@ func (p Pod) earlyMutations() []*mutationv3.HeaderMutation {
 	return append(list, set(ScopeHeader, serviceScope, overwrite))
 }
 
-// removeClientCert removes the caller's identity header in every spelling that an application may accept.
-func removeClientCert() *mutationv3.HeaderMutation {
-	return removeMatching(wire.String(`x[-_]forwarded[-_]client[-_]cert`, true))
-}
-
 func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 	var filters []*hcmv3.HttpFilter
 	use := func(name string, m wire.Message) { filters = append(filters, httpFilter(pack, name, m)) }
@@ -161,6 +152,9 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		set("upgrade", "%REQ("+savedPrefix+"upgrade)%", corev3.HeaderValueOption_OVERWRITE_IF_EXISTS),
 		remove(savedPrefix + forwardedProto), remove(savedPrefix + "upgrade"),
 	}}
+	if p.Relayed {
+		restore.RequestMutations = append(restore.RequestMutations, p.setClientCert())
+	}
 	if p.Inbound {
 		use(accessFilter, &rbacv3.RBAC{})
 		restore.RequestTrailersMutations = []*mutationv3.HeaderMutation{removeClientCert()}
@@ -191,67 +185,4 @@ func httpFilter(p *wire.Packer, name string, m wire.Message) *hcmv3.HttpFilter {
 
 func requestMutations(list ...*mutationv3.HeaderMutation) *headersv3.HeaderMutation {
 	return &headersv3.HeaderMutation{Mutations: &headersv3.Mutations{RequestMutations: list}}
-}
-
-// markRetriable marks Envoy's own responses to a failed connection to the application, and to an
-// idempotent request that the application dropped. That includes the response of [localReplies], which
-// means that a retry was due but the body was too large for it, and the response to a request that finds no
-// route, because the pod was removed.
-func markRetriable(replies *hcmv3.LocalReplyConfig) {
-	const connectFailure, noRoute, connectionClosed, streamReset = "UF", "NR", "UC", "UR"
-	idempotent := headerMatches(":method", strings.Join(idempotentMethods(), "|"))
-	replies.Mappers = append(replies.Mappers, &hcmv3.ResponseMapper{
-		Filter: anyOf(responseFlag(connectFailure, noRoute), all(responseFlag(connectionClosed, streamReset), idempotent)),
-	})
-	for _, m := range replies.GetMappers() {
-		m.HeadersToAdd = []*corev3.HeaderValueOption{set(mesh.RetriableHeader, "true", overwrite).GetAppend()}
-	}
-}
-
-// InboundRoutes sends every request that access allows to the application. The application's responses lose
-// RetriableHeader, because a caller would otherwise repeat a request that was processed.
-func (p Pod) InboundRoutes(pack *wire.Packer, access *mesh.Access) *routev3.RouteConfiguration {
-	routes := []*routev3.Route{{Name: untracedRoute, Match: matchAll()}}
-	if p.Collector {
-		routes = samplingRoutes(pack, p.Namespace, true)
-	}
-	for _, r := range routes {
-		r.Action = forward(ApplicationCluster)
-	}
-	config := MeshRoutes(p.Scope, routes...)
-	var rules wire.Message = &routev3.FilterConfig{Disabled: true}
-	if access.IsRestricted() {
-		rules = accessRules(access.Grants)
-	}
-	config.TypedPerFilterConfig = map[string]*anypb.Any{accessFilter: pack.Pack(rules)}
-	config.RequestHeadersToRemove = append(config.RequestHeadersToRemove, unsampledHeader)
-	config.ResponseHeadersToRemove = []string{mesh.RetriableHeader}
-	return config
-}
-
-// matchAll matches every request, including "OPTIONS *".
-func matchAll() *routev3.RouteMatch {
-	return &routev3.RouteMatch{PathSpecifier: &routev3.RouteMatch_Prefix{Prefix: ""}}
-}
-
-// DefaultRoute returns a route that sends every request to a cluster.
-func DefaultRoute(cluster string) *routev3.Route {
-	return &routev3.Route{Name: untracedRoute, Match: matchAll(), Action: forward(cluster)}
-}
-
-// forward returns an action that sends requests to a cluster, without a timeout.
-func forward(cluster string) *routev3.Route_Route {
-	return &routev3.Route_Route{Route: &routev3.RouteAction{
-		ClusterSpecifier: &routev3.RouteAction_Cluster{Cluster: cluster}, Timeout: durationpb.New(0),
-	}}
-}
-
-// MeshRoutes returns a route configuration whose routes apply to every host.
-func MeshRoutes(name string, routes ...*routev3.Route) *routev3.RouteConfiguration {
-	return &routev3.RouteConfiguration{
-		Name:                   name,
-		ValidateClusters:       wrapperspb.Bool(false),
-		RequestHeadersToRemove: []string{ScopeHeader},
-		VirtualHosts:           []*routev3.VirtualHost{{Name: name, Domains: []string{AnyHost}, Routes: routes}},
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
@@ -47,18 +48,37 @@ func (p Pod) chainGrants() []mesh.Grant {
 	return slices.Concat(p.Access.Grants, p.Access.Former)
 }
 
+// chainFunc returns a filter chain for the given callers.
+type chainFunc func(name string, callers mesh.Grant, filters ...*listenerv3.Filter) *listenerv3.FilterChain
+
 // tcpChains returns a chain for each grant, and one for all other callers.
-func (p Pod) tcpChains(b *builder) []*listenerv3.FilterChain {
+func (p Pod) tcpChains(b *builder, side hcm.Pod, chain chainFunc) []*listenerv3.FilterChain {
 	var chains []*listenerv3.FilterChain
 	for _, g := range p.chainGrants() {
-		chains = append(chains, p.chain(b, grantChain(g), g, []string{mesh.ALPNTCP},
-			p.gate(b, grantChain(g)), p.inboundProxy(b, hcm.ApplicationCluster, hcm.Allowed)))
+		chains = append(chains, chain(grantChain(g), g, p.gate(b, grantChain(g)), inboundProxy(b, side, hcm.ApplicationCluster, hcm.Allowed)))
 	}
 	if p.Access.IsRestricted() { // this chain completes the handshake, so that the denial names the caller
-		return append(chains, p.chain(b, deniedChain, p.anyCaller(b), []string{mesh.ALPNTCP}, p.inboundProxy(b, noCluster, hcm.Denied)))
+		return append(chains, chain(deniedChain, p.anyCaller(b), inboundProxy(b, side, noCluster, hcm.Denied)))
 	}
-	return append(chains, p.chain(b, tcpChain, p.anyCaller(b), []string{mesh.ALPNTCP},
-		p.gate(b, tcpChain), p.inboundProxy(b, hcm.ApplicationCluster, "")))
+	return append(chains, chain(tcpChain, p.anyCaller(b), p.gate(b, tcpChain), inboundProxy(b, side, hcm.ApplicationCluster, "")))
+}
+
+// selectStream returns a matcher that applies rules, and selects one of the tcpChains if none matches.
+func (p Pod) selectStream(b *builder, rules []*rule, port *xdscorev3.TypedExtensionConfig, from func(mesh.Grant) *predicate) *matchv3.Matcher {
+	others := tcpChain
+	if p.Access.IsRestricted() {
+		others = deniedChain
+		for _, g := range narrowestFirst(p.Access.Grants) {
+			when := from(g)
+			if g.Port != 0 {
+				when = both(isPort(port, g.Port), when)
+			}
+			rules = append(rules, b.rule(when, grantChain(g)))
+		}
+	}
+	m := matcherList(rules...)
+	m.OnNoMatch = useChain(b, others)
+	return m
 }
 
 // narrowestFirst orders grants so that a connection belongs to the narrowest one that allows it. Removing
@@ -91,7 +111,7 @@ func (p Pod) gate(b *builder, chain string) *listenerv3.Filter {
 		byDefault.Numerator = 100
 	}
 	open := &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-		Input: b.MatcherExtension("sni", &inputv3.ServerNameInput{}), // any input will do, because the fraction is 0 or 1
+		Input: b.MatcherExtension("port", &inputv3.DestinationPortInput{}), // any input will do, because the fraction is 0 or 1
 		Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_CustomMatch{CustomMatch: b.MatcherExtension("open", &fractionv3.RuntimeFraction{
 			RuntimeFraction: &corev3.RuntimeFractionalPercent{RuntimeKey: p.gateKey(chain), DefaultValue: byDefault},
 		})},
@@ -99,7 +119,7 @@ func (p Pod) gate(b *builder, chain string) *listenerv3.Filter {
 	allow := b.MatcherExtension("allow", &rbacconfigv3.Action{Name: chain, Action: rbacconfigv3.RBAC_ALLOW})
 	return b.Filter("envoy.filters.network.rbac", &rbacv3.RBAC{
 		StatPrefix: inbound, EnforcementType: rbacv3.RBAC_CONTINUOUS,
-		Matcher: matcherList(&matchv3.Matcher_MatcherList_FieldMatcher{
+		Matcher: matcherList(&rule{
 			Predicate: &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{SinglePredicate: open}},
 			OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: allow}},
 		}),

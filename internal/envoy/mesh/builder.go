@@ -5,8 +5,12 @@ import (
 
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
+	destinationv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/original_dst/v3"
+	sourcev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/original_src/v3"
+	inspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/tls_inspector/v3"
 
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -58,4 +62,20 @@ func (b *builder) only() (*resource.Resource, error) {
 
 func (b *builder) listenerFilter(name string, m wire.Message) *listenerv3.ListenerFilter {
 	return &listenerv3.ListenerFilter{Name: name, ConfigType: &listenerv3.ListenerFilter_TypedConfig{TypedConfig: b.Pack(m)}}
+}
+
+func (b *builder) originalDestination() *listenerv3.ListenerFilter {
+	return b.listenerFilter("envoy.filters.listener.original_dst", &destinationv3.OriginalDst{})
+}
+
+// originalSource makes the connections to the application come from the caller's address.
+func (b *builder) originalSource() *listenerv3.ListenerFilter {
+	return b.listenerFilter("envoy.filters.listener.original_src", &sourcev3.OriginalSrc{Mark: mesh.SocketMark})
+}
+
+// tlsProtocol is the transport protocol of a connection in which the inspector has found TLS.
+const tlsProtocol = "tls"
+
+func (b *builder) tlsInspector() *listenerv3.ListenerFilter {
+	return b.listenerFilter("envoy.filters.listener.tls_inspector", &inspectorv3.TlsInspector{})
 }

@@ -6,6 +6,7 @@ import (
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	overridev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/local_address_selectors/filter_state_override/v3"
+	rawv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/transport_sockets/raw_buffer/v3"
 	upstreamv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/upstreams/http/v3"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -46,24 +47,33 @@ func limitUnsent() *corev3.SocketOption {
 	return &corev3.SocketOption{Level: ipprotoTCP, Name: tcpNotSentLowat, Value: &corev3.SocketOption_IntValue{IntValue: bufferLimit}}
 }
 
-// keepalive detects a lost peer within a minute. Nothing else would, because the mesh has no idle timeouts.
+// keepalive detects the lost peer of an idle connection within a minute. Sockets have no user timeout,
+// because that would also close a connection whose receiver has paused.
 func keepalive() wire.Keepalive {
 	return wire.Keepalive{IdleSeconds: 30, IntervalSeconds: 10, Probes: 3}
+}
+
+func noBreakers() *clusterv3.CircuitBreakers {
+	limit := wrapperspb.UInt32(maxUpstream)
+	return &clusterv3.CircuitBreakers{Thresholds: []*clusterv3.CircuitBreakers_Thresholds{{
+		MaxConnections: limit, MaxPendingRequests: limit, MaxRequests: limit, MaxRetries: limit,
+	}}}
+}
+
+func (b *builder) rawSocket() *corev3.TransportSocket {
+	return b.TransportSocket("envoy.transport_sockets.raw_buffer", &rawv3.RawBuffer{})
 }
 
 // newCluster returns a cluster whose connections start in the network namespace of the downstream
 // connection's pod, and bypass capture.
 func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryType) *clusterv3.Cluster {
-	limit := wrapperspb.UInt32(maxUpstream)
 	return &clusterv3.Cluster{
 		Name:                          name,
 		ClusterDiscoveryType:          &clusterv3.Cluster_Type{Type: discovery},
 		ConnectTimeout:                durationpb.New(connectTimeout),
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
-		CircuitBreakers: &clusterv3.CircuitBreakers{Thresholds: []*clusterv3.CircuitBreakers_Thresholds{{
-			MaxConnections: limit, MaxPendingRequests: limit, MaxRequests: limit, MaxRetries: limit,
-		}}},
-		UpstreamConnectionOptions: &clusterv3.UpstreamConnectionOptions{TcpKeepalive: keepalive().Encode()},
+		CircuitBreakers:               noBreakers(),
+		UpstreamConnectionOptions:     &clusterv3.UpstreamConnectionOptions{TcpKeepalive: keepalive().Encode()},
 		UpstreamBindConfig: &corev3.BindConfig{
 			SourceAddress:        wire.SocketAddress("0.0.0.0", 0).GetSocketAddress(),
 			LocalAddressSelector: b.Extension("envoy.upstream.local_address_selector.filter_state_override", &overridev3.Config{}),

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -8,7 +9,6 @@ import (
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
-	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
@@ -43,17 +43,21 @@ func (p Pod) bind(l *listenerv3.Listener, role string, port uint32) {
 	}
 }
 
-// application returns the filter state that selects the application's address for an inbound connection.
-// The connection's own address only gives the family, because a redirect may have changed it to loopback.
-func (p Pod) application() []*valuev3.FilterStateValue {
-	host := p.IP.String()
+// byFamily returns a format string for the host that has the connection's IP family.
+func (p Pod) byFamily(ipv4, ipv6 string) string {
 	switch {
 	case p.SecondIP.IsValid():
-		host = fmt.Sprintf("%%CEL(destination.address.startsWith('[') ? '[%s]' : '%s')%%", p.SecondIP, p.IP)
+		return fmt.Sprintf("%%CEL(destination.address.startsWith('[') ? '[%s]' : '%s')%%", ipv6, ipv4)
 	case p.IP.Is6():
-		host = "[" + host + "]"
+		return "[" + ipv6 + "]"
 	}
-	return []*valuev3.FilterStateValue{wire.FilterState(destinationKey, "", host+":%REQUESTED_SERVER_NAME%")}
+	return ipv4
+}
+
+// application returns a format string for the application's address on an inbound connection. The
+// connection's own address only gives the family, because a redirect may have changed it to loopback.
+func (p Pod) application() string {
+	return p.byFamily(p.IP.String(), cmp.Or(p.SecondIP, p.IP).String()) + ":%REQUESTED_SERVER_NAME%"
 }
 
 // allowIPv6 lets a cluster dial IPv6 endpoints. Envoy binds the source address of the endpoint's family.

@@ -34,6 +34,8 @@ func (n Node) Resources() ([]*resource.Resource, error) {
 	var b builder
 	application := newCluster(&b, hcm.ApplicationCluster, clusterv3.Cluster_ORIGINAL_DST)
 	application.LbPolicy = clusterv3.Cluster_CLUSTER_PROVIDED
+	// An application may tie a login to a connection. Each inbound connection belongs to one calling pod.
+	application.ConnectionPoolPerDownstreamConnection = true
 	application.CleanupInterval = durationpb.New(time.Minute)
 	application.ConnectTimeout = durationpb.New(10 * time.Second) // outlasts a burst that fills the listen queue
 	if slices.ContainsFunc(n.Pods, Pod.hasIPv6) {

@@ -16,15 +16,22 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// podClusterWait is how long a connection waits for the cluster of a pod. It outlasts a restart of the agent.
-const podClusterWait = 30 * time.Second
+// clusterWait is how long a connection waits for its cluster. It outlasts a restart of the agent.
+const clusterWait = 30 * time.Second
 
-// preloadKey is the metadata namespace that marks a preloaded cluster. No name or address contains a space.
-const preloadKey = "aether preload"
+// The metadata namespaces that mark the exceptions. No name or address contains a space.
+const (
+	preloadKey  = "aether preload"   // on the cluster of a pod
+	onDemandKey = "aether on demand" // on the TCP cluster of a Service
+)
 
-// IsPodCluster reports whether a cluster is that of a pod IP, and not that of a Service in a namespace
-// named "pod". Unless it is preloaded, Envoy gets it only after requesting it by name (ADR 0058).
-func IsPodCluster(cluster string) bool {
+// IsRequestable reports whether Envoy may request a cluster by name (ADR 0058). That excludes the HTTP clusters
+// of Services in the namespaces "pod" and "tcp".
+func IsRequestable(cluster string) bool {
+	if address, ok := strings.CutPrefix(cluster, tcpPrefix); ok {
+		_, err := netip.ParseAddrPort(address)
+		return err == nil
+	}
 	ip, ok := strings.CutPrefix(cluster, podPrefix)
 	if !ok {
 		return false
@@ -33,9 +40,12 @@ func IsPodCluster(cluster string) bool {
 	return err == nil
 }
 
-// IsPreloaded reports whether Envoy gets the cluster of a pod without requesting it. It does not decode the
+// IsPreloaded reports whether Envoy gets a requestable cluster without requesting it. It does not decode the
 // cluster, because the xDS server asks for every pod of the mesh.
 func IsPreloaded(cluster *resource.Resource) bool {
+	if strings.HasPrefix(cluster.Name.Name, tcpPrefix) {
+		return !bytes.Contains(cluster.Payload, []byte(onDemandKey))
+	}
 	return bytes.Contains(cluster.Payload, []byte(preloadKey))
 }
 
@@ -45,5 +55,5 @@ func markPreloaded(c *clusterv3.Cluster) {
 
 // onDemand makes a TCP proxy request a cluster that Envoy does not have.
 func onDemand() *tcpv3.TcpProxy_OnDemand {
-	return &tcpv3.TcpProxy_OnDemand{OdcdsConfig: wire.ADS(podClusterWait), Timeout: durationpb.New(podClusterWait)}
+	return &tcpv3.TcpProxy_OnDemand{OdcdsConfig: wire.ADS(clusterWait), Timeout: durationpb.New(clusterWait)}
 }

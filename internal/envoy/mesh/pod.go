@@ -1,5 +1,5 @@
 // Package mesh builds the resources of a node's Envoy, which listens and dials inside the network
-// namespaces of the node's pods. Each pod has four listeners, whose size does not depend on the size of
+// namespaces of the node's pods. Each pod has six listeners, whose size does not depend on the size of
 // the mesh. Clusters and route scopes are shared by all pods. The package does no I/O.
 package mesh
 
@@ -15,17 +15,14 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
-	originalv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/original_dst/v3"
 	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/set_filter_state/v3"
 	tcpv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/tcp_proxy/v3"
-	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
-	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -40,8 +37,9 @@ type Pod struct {
 	SecondIP        netip.Addr // the IPv6 address of a dual-stack pod; otherwise invalid
 	Leaving         bool       // omit the outbound HTTP listener
 	// HTTPPorts are parsed as HTTP even if the caller dialed the pod's IP, so that no caller can forge
-	// x-forwarded-client-cert there. They must be sorted. Changing them closes no connection.
+	// x-forwarded-client-cert there. Only TLS passes. They must be sorted. Changing them closes no connection.
 	HTTPPorts []uint32
+	Strict    bool         // the pod refuses plaintext, so its application may trust that header
 	Access    *mesh.Access // the calls that the pod accepts
 	AccessLog string       // path of the JSON Lines access log; empty disables it
 	Collector bool         // export access logs and traces to the collector
@@ -55,7 +53,9 @@ const (
 	outboundHTTP = "outbound_http"
 	outboundTCP  = "outbound_tcp"
 	outboundPod  = "outbound_pod"
+	outboundNode = "outbound_node"
 	inbound      = "inbound"
+	relay        = "inbound_relay"
 )
 
 // Filter state keys that Envoy reads.
@@ -78,6 +78,7 @@ const (
 	noCluster = "aether-none"
 
 	tcpProxyFilter = "envoy.filters.network.tcp_proxy"
+	setStateFilter = "envoy.filters.network.set_filter_state"
 
 	maxConnectAttempts = 3
 	handshakeTimeout   = 10 * time.Second
@@ -112,9 +113,9 @@ func field(name, value string, err error) error {
 
 func (p Pod) roles() []string {
 	if p.Leaving {
-		return []string{inbound, outboundPod, outboundTCP}
+		return []string{inbound, relay, outboundNode, outboundPod, outboundTCP}
 	}
-	return []string{inbound, outboundHTTP, outboundPod, outboundTCP}
+	return []string{inbound, relay, outboundHTTP, outboundNode, outboundPod, outboundTCP}
 }
 
 func (p Pod) listenerName(role string) string { return p.Sandbox + "/" + role }
@@ -123,6 +124,7 @@ func (p Pod) listenerName(role string) string { return p.Sandbox + "/" + role }
 func (p Pod) Needs() []resource.Name {
 	names := []resource.Name{
 		{TypeURL: envoy.ClusterType, Name: hcm.ApplicationCluster},
+		{TypeURL: envoy.ClusterType, Name: p.relayCluster()},
 		{TypeURL: envoy.ScopedRouteType, Name: p.inboundScope()},
 		{TypeURL: envoy.SecretType, Name: rootsSecret},
 		{TypeURL: envoy.SecretType, Name: clientSecret(p.Identity)},
@@ -134,27 +136,23 @@ func (p Pod) Needs() []resource.Name {
 	return resource.SortNames(names)
 }
 
-// Resources returns the pod's listeners and its inbound route scope.
+// Resources returns the pod's listeners, its inbound route scope and the cluster of its relay.
 func (p Pod) Resources() ([]*resource.Resource, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
 	var b builder
-	b.addScope(p.side(true).InboundRoutes(&b.Packer, p.Access))
+	b.addScope(p.side(true).InboundRoutes(&b.Packer, p.Access, p.Strict))
+	b.add(p.relayCluster(), p.toRelay(&b))
 	for _, role := range p.roles() {
 		var l *listenerv3.Listener
 		switch role {
 		case inbound:
 			l = p.inbound(&b)
-		case outboundHTTP:
-			l = p.outbound(&b, role, mesh.HTTPPort, p.http(&b, false), wire.FilterState(mesh.SourceNamespaceKey, "envoy.string", p.Namespace))
-			l.PerConnectionBufferLimitBytes = wrapperspb.UInt32(hcm.MeshRetryBuffer)
-		case outboundTCP:
-			l = p.outbound(&b, role, mesh.TCPPort, p.outboundProxy(&b, role), p.offerHints(), wire.FilterState(clusterKey, "", tcpPrefix+"%DOWNSTREAM_LOCAL_ADDRESS%"))
-		case outboundPod:
-			l = p.outbound(&b, role, mesh.PodPort, p.outboundProxy(&b, role), p.offerHints(),
-				wire.FilterState(clusterKey, "", podPrefix+"%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%"),
-				wire.FilterState(serverNameKey, "", "%DOWNSTREAM_LOCAL_PORT%"))
+		case relay:
+			l = p.relay(&b)
+		default:
+			l = p.outbound(&b, role)
 		}
 		b.add(l.GetName(), l)
 	}
@@ -168,6 +166,8 @@ func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
 		Name: p.listenerName(role), StatPrefix: role,
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
 		SocketOptions:                 []*corev3.SocketOption{limitUnsent()}, // accepted sockets inherit it
+		// On loopback, the probes keep a half-closed connection in the kernel's table of address translations.
+		TcpKeepalive: keepalive().Encode(),
 		// With SO_REUSEPORT, the application could bind the port and take part of the traffic.
 		EnableReusePort: wrapperspb.Bool(false),
 		// Without SO_REUSEPORT, the worker that wakes first would accept most connections.
@@ -179,20 +179,9 @@ func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
 	return l
 }
 
-// outbound returns a listener for captured connections. Their upstream connections start in the pod's
-// network namespace and present its SVID.
-func (p Pod) outbound(b *builder, role string, port uint32, proxy *listenerv3.Filter, state ...*valuev3.FilterStateValue) *listenerv3.Listener {
-	l := p.listener(role, port)
-	l.TrafficDirection = corev3.TrafficDirection_OUTBOUND
-	l.ListenerFilters = []*listenerv3.ListenerFilter{b.listenerFilter("envoy.filters.listener.original_dst", &originalv3.OriginalDst{})}
-	state = append(state, hcm.PoolKey(hcm.SecretKey, clientSecret(p.Identity)))
-	l.FilterChains = []*listenerv3.FilterChain{{Filters: []*listenerv3.Filter{p.setState(b, state...), proxy}}}
-	return l
-}
-
 // setState returns a filter that sets the given filter state and the pod's network namespace.
 func (p Pod) setState(b *builder, state ...*valuev3.FilterStateValue) *listenerv3.Filter {
-	return b.Filter("envoy.filters.network.set_filter_state", &statev3.Config{OnNewConnection: append(state, hcm.PoolKey(hcm.NetnsKey, p.Netns))})
+	return b.Filter(setStateFilter, &statev3.Config{OnNewConnection: append(state, hcm.PoolKey(hcm.NetnsKey, p.Netns))})
 }
 
 func (p Pod) side(inbound bool) hcm.Pod {
@@ -202,8 +191,8 @@ func (p Pod) side(inbound bool) hcm.Pod {
 	}
 }
 
-func (p Pod) http(b *builder, inbound bool) *listenerv3.Filter {
-	filter, err := p.side(inbound).Filter()
+func httpManager(b *builder, side hcm.Pod) *listenerv3.Filter {
+	filter, err := side.Filter()
 	b.Check(err)
 	return filter
 }
@@ -214,17 +203,4 @@ func tcpProxy(b *builder, side hcm.Pod, role, cluster string) *tcpv3.TcpProxy {
 	return &tcpv3.TcpProxy{
 		StatPrefix: role, ClusterSpecifier: &tcpv3.TcpProxy_Cluster{Cluster: cluster}, IdleTimeout: durationpb.New(0), AccessLog: logs,
 	}
-}
-
-func (p Pod) outboundProxy(b *builder, role string) *listenerv3.Filter {
-	m := tcpProxy(b, p.side(false), role, noCluster)
-	m.AccessLogOptions = &tcpv3.TcpProxy_TcpAccessLogOptions{FlushAccessLogOnConnected: true}
-	if role == outboundTCP {
-		m.MaxConnectAttempts = wrapperspb.UInt32(maxConnectAttempts)
-		m.HashPolicy = []*typev3.HashPolicy{{PolicySpecifier: &typev3.HashPolicy_FilterState_{FilterState: &typev3.HashPolicy_FilterState{Key: hcm.NetnsKey}}}}
-	}
-	if role == outboundPod {
-		m.OnDemand = onDemand()
-	}
-	return b.Filter(tcpProxyFilter, m)
 }

@@ -32,7 +32,7 @@ func checkRemoteEndpoint(e *meshv1.Endpoint) error {
 // remoteEndpoints returns the endpoints in other clusters, in any state. internalTrafficPolicy Local
 // excludes them.
 func (s ServicePort) remoteEndpoints() []*meshv1.Endpoint {
-	if s.Service.GetNodeLocal() {
+	if s.isNodeLocal() {
 		return nil
 	}
 	return s.Port.GetRemoteEndpoints()

@@ -21,6 +21,14 @@ import (
 // of 65,537 takes four times as long to compute after each change.
 const maglevSlots = 16381
 
+func (s ServicePort) isNodeLocal() bool { return s.Service.GetNodeLocal() && !s.External }
+
+// HasEndpoints reports whether any endpoint receives the calls to an address.
+func (s ServicePort) HasEndpoints(ip netip.Addr) bool {
+	s = s.limitTo(ip)
+	return len(s.familyEndpoints())+len(s.readyRemoteEndpoints()) > 0
+}
+
 // endpoints returns the local cluster's endpoints that receive calls. Each IP family is selected on its own.
 func (s ServicePort) endpoints() []*meshv1.Endpoint {
 	return append(s.limitTo(netip.IPv4Unspecified()).familyEndpoints(), s.limitTo(netip.IPv6Unspecified()).familyEndpoints()...)
@@ -32,7 +40,7 @@ func (s ServicePort) familyEndpoints() []*meshv1.Endpoint {
 	var ready, terminating []*meshv1.Endpoint
 	for _, e := range s.Port.GetEndpoints() {
 		switch {
-		case !s.canDial(e), s.Service.GetNodeLocal() && e.GetNode() != s.Node:
+		case !s.canDial(e), s.isNodeLocal() && e.GetNode() != s.Node:
 		case e.GetReady():
 			ready = append(ready, e)
 		case e.GetServing() && e.GetTerminating():
@@ -42,7 +50,7 @@ func (s ServicePort) familyEndpoints() []*meshv1.Endpoint {
 	if len(ready) == 0 && len(s.readyRemoteEndpoints()) == 0 {
 		return terminating
 	}
-	if s.Service.GetNodeLocal() {
+	if s.isNodeLocal() {
 		return ready
 	}
 	if near := hintedFor(s.Node, ready, (*meshv1.Endpoint).GetForNodes); near != nil {

@@ -12,9 +12,9 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
-	rawv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/transport_sockets/raw_buffer/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
@@ -26,7 +26,7 @@ import (
 )
 
 const (
-	tcpPrefix = "tcp/" // followed by the cluster IP and port
+	tcpPrefix = "tcp/" // followed by the address and port that callers dial
 
 	endpointWait = 5 * time.Second // how long missing endpoints delay a cluster
 )
@@ -37,8 +37,11 @@ func CheckService(s *meshv1.Service) error {
 	for _, ip := range s.GetClusterIps() {
 		err = cmp.Or(err, field("cluster IP", ip, check.IP(ip)))
 	}
+	for _, ip := range s.GetLoadBalancerIps() {
+		err = cmp.Or(err, field("load balancer IP", ip, check.IP(ip)))
+	}
 	for _, port := range s.GetPorts() {
-		portErr := check.Port(port.GetPort())
+		portErr := cmp.Or(check.Port(port.GetPort()), check.Port(cmp.Or(port.GetNodePort(), 1)))
 		for _, e := range port.GetEndpoints() {
 			portErr = cmp.Or(portErr, field("endpoint", e.GetIp(), checkEndpoint(e)))
 		}
@@ -70,7 +73,9 @@ type ServicePort struct {
 	// NoIPv6 omits IPv6 cluster IPs and endpoints, for a node whose kernel has no IPv6.
 	NoIPv6 bool
 
-	noIPv4 bool
+	// External means that callers dial a load balancer or a node, so internalTrafficPolicy does not apply.
+	External bool
+	noIPv4   bool
 }
 
 func (s ServicePort) httpName() string {
@@ -80,7 +85,7 @@ func (s ServicePort) httpName() string {
 // DefaultScope returns the route scope that sends all requests for an address to the HTTP cluster.
 func (s ServicePort) DefaultScope(address netip.AddrPort) (*resource.Resource, error) {
 	var b builder
-	b.addScope(hcm.MeshRoutes(mesh.ScopeName(address), hcm.KeepFamily(address.Addr(), hcm.DefaultRoute(s.httpName()))...))
+	b.addScope(hcm.MeshRoutes(mesh.ScopeName(address), hcm.KeepFamily(address.Addr(), hcm.DefaultRoute(s.httpName()), hcm.TunnelRoute(s.httpName()))...))
 	return b.only()
 }
 
@@ -89,16 +94,14 @@ func (s ServicePort) HTTPCluster() ([]*resource.Resource, error) {
 	var b builder
 	s = s.limitTo(s.ClusterIPs()...)
 	c := s.cluster(&b, s.httpName(), clusterv3.Cluster_LEAST_REQUEST)
-	// TCP clusters have no user timeout, because the receiver of a stream may stop reading for any time.
-	c.UpstreamBindConfig.SocketOptions = append(c.UpstreamBindConfig.SocketOptions, keepalive().UserTimeout())
 	options := httpOptions(&b)
 	if len(s.peers().Identities()) > 0 {
 		options.CommonHttpProtocolOptions.IdleTimeout = durationpb.New(peerIdleTimeout)
 		options.CommonHttpProtocolOptions.MaxConnectionDuration = durationpb.New(maxConnectionAge)
+		hcm.RetryMarked(&b.Packer, options)
+	} else { // without marks, the limit for dropped requests must apply to all failures
+		options.RetryPolicy.NumRetries = wrapperspb.UInt32(1)
 	}
-	retriable := []*routev3.HeaderMatcher{{Name: mesh.RetriableHeader, HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: true}}}
-	options.RetryPolicy.RetryOn += ",retriable-headers"
-	options.RetryPolicy.RetriableHeaders = retriable
 	options.RetryPolicy.RetryPriority = s.retryPriority(&b)
 	if s.Service.GetClientAffinity() {
 		options.HashPolicy = []*routev3.RouteAction_HashPolicy{{PolicySpecifier: &routev3.RouteAction_HashPolicy_FilterState_{
@@ -110,13 +113,17 @@ func (s ServicePort) HTTPCluster() ([]*resource.Resource, error) {
 	return b.result()
 }
 
-// TCPCluster returns the cluster for TCP connections to an address, and its endpoints.
-func (s ServicePort) TCPCluster(address netip.AddrPort) ([]*resource.Resource, error) {
+// TCPCluster returns the cluster for TCP connections to an address, and its endpoints. The unspecified
+// address stands for those of all nodes. Without preload, Envoy gets the cluster on demand.
+func (s ServicePort) TCPCluster(address netip.AddrPort, preload bool) ([]*resource.Resource, error) {
 	var b builder
 	s = s.limitTo(address.Addr())
 	// A TCP proxy cannot exclude an endpoint that just failed, but round robin selects another.
 	c := s.cluster(&b, tcpPrefix+address.String(), clusterv3.Cluster_ROUND_ROBIN, mesh.ALPNTCP)
 	c.AltStatName = tcpPrefix + s.httpName() // Envoy ends the cluster label of a metric at the first dot
+	if !preload {
+		c.Metadata.FilterMetadata[onDemandKey] = &structpb.Struct{}
+	}
 	b.add(c.GetName(), c)
 	return b.result()
 }
@@ -132,7 +139,7 @@ func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluste
 	c.Metadata = metadata(map[string]string{hcm.ClusterService: s.Service.GetHostname()})
 	c.TransportSocket = clientTLS{peers: s.peers().Identities(), alpn: alpn, hostSNI: true}.transportSocket(b)
 	c.TransportSocketMatches = []*clusterv3.Cluster_TransportSocketMatch{{
-		Name: "plaintext", Match: plaintext(), TransportSocket: b.TransportSocket("envoy.transport_sockets.raw_buffer", &rawv3.RawBuffer{}),
+		Name: "plaintext", Match: plaintext(), TransportSocket: b.rawSocket(),
 	}}
 	if c.LbPolicy = balancing; s.Service.GetClientAffinity() {
 		useMaglev(c)

@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/mesh"
 )
 
 const (
@@ -130,6 +131,6 @@ func (r *Retry) backoffPolicy(p *wire.Packer) *routev3.RetryPolicy {
 	m.RetryBackOff = &routev3.RetryPolicy_RetryBackOff{BaseInterval: durationpb.New(r.longestWait()), MaxInterval: durationpb.New(r.longestWait())}
 	// The value is compared because backends outside the mesh may send this header with its usual meaning.
 	m.RetryOn += ",retriable-headers"
-	m.RetriableHeaders = []*routev3.HeaderMatcher{matchHeader(RetriableCarrier, wire.String("true", false))}
+	m.RetriableHeaders = []*routev3.HeaderMatcher{matchHeader(RetriableCarrier, wire.String(mesh.RetriableUnsent+"|"+mesh.RetriableDropped, true))}
 	return m
 }

@@ -8,15 +8,15 @@ import (
 // onDemand reports whether a resource is left out of its kind's wildcard subscription. Envoy gets it after
 // subscribing to its name, and from then on gets its changes and its removal.
 func (s *state) onDemand(name string) bool {
-	if !s.isPodCluster(name) {
+	if !s.isRequestable(name) {
 		return false
 	}
 	t := s.entries[name].target()
 	return t == nil || !mesh.IsPreloaded(t)
 }
 
-func (s *state) isPodCluster(name string) bool {
-	return s.kind == kind.Clusters && mesh.IsPodCluster(name)
+func (s *state) isRequestable(name string) bool {
+	return s.kind == kind.Clusters && mesh.IsRequestable(name)
 }
 
 // demand handles the names in a request for a wildcard kind.
@@ -25,7 +25,7 @@ func (s *state) demand(subscribe, unsubscribe []string) {
 		delete(s.names, n) // Envoy keeps the resource, so it still needs the changes
 	}
 	for _, n := range subscribe {
-		if !s.isPodCluster(n) {
+		if !s.isRequestable(n) {
 			continue
 		}
 		s.names[n] = struct{}{}
