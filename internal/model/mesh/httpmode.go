@@ -9,6 +9,9 @@ const (
 	HTTPOnDemand HTTPMode = "on-demand" // only while a route or telemetry needs it
 )
 
+// IsValid reports whether m is one of the values of HTTPLabel.
+func (m HTTPMode) IsValid() bool { return m == HTTPDeclared || m == HTTPOnDemand }
+
 // HTTPModeOf returns the mode that the labels of a namespace or a Service select, or "" if they select none.
 // An unknown value means HTTPDeclared, so that a misspelling does not let callers forge their identity.
 func HTTPModeOf(labels map[string]string) HTTPMode {
