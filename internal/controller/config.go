@@ -8,6 +8,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/controller/provision/workload"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/process/telemetry"
@@ -20,6 +21,8 @@ type Config struct {
 
 	ReleaseNamespace string // namespace whose MeshConfig all others inherit from
 	Hostname         string // name of this replica; the pod name in a cluster
+
+	MeshHTTP mesh.HTTPMode // mode of the namespaces that lack the label aether.io/http; empty means declared
 
 	ListenerAddress   string // IP address that Gateway listeners bind
 	PortOffset        uint32 // added to every Gateway listener port

@@ -15,6 +15,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -67,6 +68,8 @@ type Config struct {
 	// MeshMemory limits the estimated memory that one namespace's Services and their routes use on each node,
 	// in bytes. Zero means no limit. It must equal the registrar's.
 	MeshMemory int64
+	// MeshHTTP is the mode of the namespaces that lack [mesh.HTTPLabel]. Empty means [mesh.HTTPDeclared].
+	MeshHTTP mesh.HTTPMode
 	// TrustDomain is the SPIFFE trust domain of pod identities. Mesh requires it.
 	TrustDomain string
 	// Namespaces lists the watched namespaces. Nil means all. No other namespace can join the mesh.
@@ -180,6 +183,7 @@ func New(c Config) (*Graph, error) {
 			SharedWorkers:      c.SharedWorkers,
 			Mesh:               c.Mesh,
 			MeshMemory:         c.MeshMemory,
+			MeshHTTP:           c.MeshHTTP,
 			TrustDomain:        c.TrustDomain,
 			Namespaces:         slices.Clone(c.Namespaces),
 		}),

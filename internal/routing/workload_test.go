@@ -139,6 +139,25 @@ func TestSettingsListManagedNamespacesUntilRemoval(t *testing.T) {
 	requireEqual(t, before, r.state())
 }
 
+func TestSettingsListOnDemandNamespaces(t *testing.T) {
+	label := func(name, managed, mode string) object.Change {
+		c := labelNamespace(name, managed, "")
+		c.Object.GetLabels()[mesh.HTTPLabel] = mode
+		return c
+	}
+	managed := []string{"declared", "misspelled", "on-demand", "unlabeled"}
+	for fallback, want := range map[mesh.HTTPMode][]string{"": nil, mesh.HTTPDeclared: nil, mesh.HTTPOnDemand: {"unlabeled"}} {
+		config := workloadConfig()
+		config.MeshHTTP = fallback
+		r := newReplicaOf(t, config)
+		r.apply(label("declared", "true", "declared"), label("misspelled", "true", "ondemand"), label("on-demand", "true", "on-demand"),
+			label("outside", "", "on-demand"), labelNamespace("unlabeled", "true", ""))
+		requireRecord(r, scope.Mesh(), mesh.SettingsName, &meshv1.Settings{ManagedNamespaces: managed, OnDemandNamespaces: append([]string{"on-demand"}, want...)})
+		r.apply(label("on-demand", "true", "declared"))
+		requireRecord(r, scope.Mesh(), mesh.SettingsName, &meshv1.Settings{ManagedNamespaces: managed, OnDemandNamespaces: want})
+	}
+}
+
 func TestMeshConfigReachesAgentsOfManagedNamespaces(t *testing.T) {
 	config := workloadConfig()
 	config.Collector = Collector{Host: "collector", Port: 4317, TLS: true, ServerName: "collector", CAConfigMap: "ca"}

@@ -69,10 +69,11 @@ type Config struct {
 	SharedListeners, SharedCertificates int
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
-	Mesh          bool     // the service mesh is enabled, and the store holds Pods
-	MeshMemory    int64    // the quota of each namespace on each node, in bytes; 0 means none
-	TrustDomain   string   // the trust domain in the SPIFFE IDs of pods
-	Namespaces    []string // the watched namespaces; nil means all
+	Mesh          bool          // the service mesh is enabled, and the store holds Pods
+	MeshMemory    int64         // the quota of each namespace on each node, in bytes; 0 means none
+	MeshHTTP      mesh.HTTPMode // the mode of namespaces without the label
+	TrustDomain   string        // the trust domain in the SPIFFE IDs of pods
+	Namespaces    []string      // the watched namespaces; nil means all
 }
 
 // Resource identifies a resource within a scope.
@@ -202,7 +203,7 @@ func (tr *translator) addCollections() {
 	tr.layers = rtds.New(s, rtds.Config{
 		ReleaseNamespace: tr.config.ReleaseNamespace, System: tr.config.System, Collector: tr.config.Collector,
 	}, tr.entries, tr.putOne)
-	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, Put: tr.putOne})
+	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, HTTP: tr.config.MeshHTTP, Put: tr.putOne})
 
 	tr.ports.PinKeys(tr.envoyListener)
 	tr.forwards.PinKeys(tr.tcpProxy)

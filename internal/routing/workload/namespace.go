@@ -21,6 +21,7 @@ type Namespaces struct {
 type namespaceState struct {
 	Exclusion mesh.Exclusion
 	Strict    bool
+	HTTP      mesh.HTTPMode // empty without the label
 }
 
 // NewNamespaces adds the namespace collection to a graph. If enabled is false, no namespace is managed.
@@ -41,7 +42,7 @@ func (n *Namespaces) compute(c *incremental.Node, namespace string) namespaceSta
 	if why := policy.ExcludeNamespace(namespace, labels); why != "" {
 		return namespaceState{Exclusion: why}
 	}
-	return namespaceState{Strict: mesh.IsStrict(labels)}
+	return namespaceState{Strict: mesh.IsStrict(labels), HTTP: mesh.HTTPModeOf(labels)}
 }
 
 // RemovalKey returns the key of [mesh.RemovalConfigMap]. The source must always deliver that object.

@@ -4,6 +4,7 @@
 package workload
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -24,11 +25,12 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Config holds the inputs of the records. All fields are required.
+// Config holds the inputs of the records. All fields but HTTP are required.
 type Config struct {
 	Namespaces  *Namespaces
 	Layers      *rtds.Layers // supplies the MeshConfig in effect, and the collector
 	TrustDomain string
+	HTTP        mesh.HTTPMode                                            // the mode of namespaces without the label; empty means declared
 	Put         func(*incremental.Node, scope.Scope, *resource.Resource) // publishes a resource
 }
 
@@ -42,7 +44,7 @@ const (
 // Records publishes the records.
 type Records struct {
 	config   Config
-	managed  incremental.Group[none, string, none] // the managed namespaces
+	managed  incremental.Group[none, string, mesh.HTTPMode] // the managed namespaces
 	settings *incremental.Collection[none, []resource.Name]
 
 	policy      *incremental.Collection[key.Name, accesspolicy.Policy]
@@ -82,7 +84,13 @@ func (r *Records) AffectedBy(c *incremental.Node, namespace string) []resource.N
 // publishSettings publishes the resources that the Mesh scope always has. It returns their names and those
 // of the Telemetry records.
 func (r *Records) publishSettings(c *incremental.Node, _ none) []resource.Name {
-	settings := &meshv1.Settings{ManagedNamespaces: slices.Sorted(maps.Keys(r.managed.All(c, none{})))}
+	modes := r.managed.All(c, none{})
+	settings := &meshv1.Settings{ManagedNamespaces: slices.Sorted(maps.Keys(modes))}
+	for _, namespace := range settings.GetManagedNamespaces() {
+		if modes[namespace] == mesh.HTTPOnDemand {
+			settings.OnDemandNamespaces = append(settings.OnDemandNamespaces, namespace)
+		}
+	}
 	names := resource.NamesOf(r.put(c, scope.Mesh(), mesh.SettingsName, settings))
 	for _, namespace := range settings.GetManagedNamespaces() {
 		names = append(names, resource.Name{TypeURL: telemetryType, Name: namespace})
@@ -95,7 +103,7 @@ func (r *Records) publishTelemetry(c *incremental.Node, n key.Name) none {
 	if !r.config.Namespaces.Managed(c, namespace) {
 		return none{}
 	}
-	r.managed.Put(c, none{}, namespace, none{})
+	r.managed.Put(c, none{}, namespace, cmp.Or(r.config.Namespaces.state.Get(c, namespace).HTTP, r.config.HTTP))
 	e := r.config.Layers.Effective(c, namespace)
 	r.put(c, scope.Mesh(), namespace, &meshv1.Telemetry{
 		Namespace:                  namespace,
