@@ -1,7 +1,7 @@
 // Package join computes the records of the Registry scope from Services, EndpointSlices, Pods, Nodes and
 // ReferenceGrants: one Service record per Service, one Peer record per address of an enrolled pod, and one
-// Topology record per node that has a zone. It does no I/O. A change recomputes only the records that it
-// affects, and the same objects produce the same bytes in any order.
+// Topology record per node that has a zone or an address. It does no I/O. A change recomputes only the
+// records that it affects, and the same objects produce the same bytes in any order.
 package join
 
 import (

@@ -252,6 +252,21 @@ func TestTopologyRecordFollowsTheZoneLabel(t *testing.T) {
 	}
 }
 
+func TestTopologyRecordHasTheAddressesOfANodeWithoutAZone(t *testing.T) {
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}, Status: corev1.NodeStatus{Addresses: []corev1.NodeAddress{
+		{Type: corev1.NodeInternalIP, Address: "fd00:0::1"},
+		{Type: corev1.NodeInternalIP, Address: "192.0.2.1"},
+		{Type: corev1.NodeExternalIP, Address: "192.0.2.1"},
+		{Type: corev1.NodeExternalIP, Address: "192.0.2.2"},
+		{Type: corev1.NodeInternalIP, Address: "127.0.0.1"},
+		{Type: corev1.NodeHostName, Address: "192.0.2.3"},
+	}}}
+	got := decode(t, newJoin().Apply([]object.Change{change(object.Node, node, nil)}).Changed[0])
+	if diff := cmp.Diff(&meshv1.Topology{Ips: []string{"192.0.2.1", "192.0.2.2", "fd00::1"}}, got, protocmp.Transform()); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
 func TestDeletedPodIsNotReadyBeforeItsSliceChanges(t *testing.T) {
 	selecting := func(s *corev1.Service) { s.Spec.Selector = map[string]string{"app": "cart"} }
 	for name, tt := range map[string]struct {

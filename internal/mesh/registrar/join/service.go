@@ -6,14 +6,20 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/backend/podindex"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/store"
 )
+
+// maxLoadBalancerIPs bounds the addresses that one Service adds to the capture rules of every pod.
+const maxLoadBalancerIPs = 8
 
 // publishService publishes the record of a Service that has a cluster IP or endpoints, and fits the quota.
 func (j *Join) publishService(c *incremental.Node, n key.Name) none {
@@ -28,7 +34,10 @@ func (j *Join) publishService(c *incremental.Node, n key.Name) none {
 		NodeLocal:      o.Spec.InternalTrafficPolicy != nil && *o.Spec.InternalTrafficPolicy == corev1.ServiceInternalTrafficPolicyLocal,
 	}
 	if !slices.Contains(o.Spec.ClusterIPs, corev1.ClusterIPNone) {
-		record.ClusterIps = o.Spec.ClusterIPs
+		record.ClusterIps, record.LoadBalancerIps = o.Spec.ClusterIPs, loadBalancerIPs(o)
+	}
+	if mode := mesh.HTTPModeOf(o.Labels); mode != "" {
+		record.HttpOnDemand = new(mode == mesh.HTTPOnDemand)
 	}
 	byName := j.slices.All(c, n)
 	var sorted []slice
@@ -43,7 +52,9 @@ func (j *Join) publishService(c *incremental.Node, n key.Name) none {
 		if p := &o.Spec.Ports[i]; mesh.IsTCP(p) {
 			endpoints := j.endpoints(o, sorted, p.Name)
 			useful = useful || len(endpoints) > 0
-			record.Ports = append(record.Ports, &meshv1.Port{Port: uint32(p.Port), Http: mesh.DeclaresHTTP(p), Endpoints: endpoints})
+			record.Ports = append(record.Ports, &meshv1.Port{
+				Port: uint32(p.Port), NodePort: uint32(p.NodePort), Http: mesh.DeclaresHTTP(p), Opaque: mesh.DeclaresOpaque(p), Endpoints: endpoints,
+			})
 		}
 	}
 	slices.SortFunc(record.GetPorts(), func(a, b *meshv1.Port) int { return cmp.Compare(a.GetPort(), b.GetPort()) })
@@ -54,6 +65,24 @@ func (j *Join) publishService(c *incremental.Node, n key.Name) none {
 		j.publish(c, n.String(), record)
 	}
 	return none{}
+}
+
+// loadBalancerIPs returns the addresses of a Service's load balancer that kube-proxy intercepts, sorted. It
+// ignores spec.externalIPs, with which any tenant could attract the calls to any address (CVE-2020-8554).
+func loadBalancerIPs(service *corev1.Service) (ips []string) {
+	if service.Spec.Type != corev1.ServiceTypeLoadBalancer {
+		return nil
+	}
+	for _, ingress := range service.Status.LoadBalancer.Ingress {
+		ip, ok := podindex.ParseAddress(ingress.IP)
+		proxied := ptr.Deref(ingress.IPMode, corev1.LoadBalancerIPModeVIP) == corev1.LoadBalancerIPModeProxy
+		if ok && !proxied && hasFamily(service, ip) && backend.GuardKubernetes.Check(ip) == nil {
+			ips = append(ips, ip.String())
+		}
+	}
+	slices.Sort(ips)
+	ips = slices.Compact(ips)
+	return ips[:min(len(ips), maxLoadBalancerIPs)]
 }
 
 // enrolledAddresses returns the addresses of the endpoints that have an identity, sorted.

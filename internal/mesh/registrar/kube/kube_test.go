@@ -18,6 +18,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/wait"
 )
@@ -193,6 +195,55 @@ func TestTrimKeepsOnlyThePodFieldsOfTheJoin(t *testing.T) {
 		trim(got)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
+		}
+	}
+}
+
+func TestTrimKeepsTheMeshLabelsAndLoadBalancerOfAService(t *testing.T) {
+	want := &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Name: "cart", Labels: map[string]string{mesh.ExportLabel: "true", mesh.HTTPLabel: ""}},
+		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer, Ports: []corev1.ServicePort{{Port: 80, NodePort: 30080}}},
+	}
+	want.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "192.0.2.1", IPMode: new(corev1.LoadBalancerIPModeProxy)}}
+	got := want.DeepCopy()
+	got.Labels["app"], got.Status.Conditions = "cart", []metav1.Condition{{Type: "Other"}}
+	for range 2 {
+		trim(got)
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
+	}
+}
+
+func TestNodeHeartbeatsAreNotQueued(t *testing.T) {
+	s := &store{kind: object.Node, queue: newQueue(), keys: map[object.Key]*corev1.Node{}}
+	for i, step := range []struct {
+		name, zone, ip string
+		apply          func(*corev1.Node) error
+		want           int
+	}{
+		{name: "a new node", zone: "a", ip: "10.0.0.1", want: 1},
+		{name: "a heartbeat", zone: "a", ip: "10.0.0.1"},
+		{name: "another address", zone: "a", ip: "10.0.0.2", want: 1},
+		{name: "another zone", zone: "b", ip: "10.0.0.2", want: 1},
+		{name: "a deletion", zone: "b", ip: "10.0.0.2", apply: func(n *corev1.Node) error { return s.Delete(n) }, want: 1},
+		{name: "the same node again", zone: "b", ip: "10.0.0.2", want: 1},
+	} {
+		node := &corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: "n1", ResourceVersion: strconv.Itoa(i), Labels: map[string]string{corev1.LabelTopologyZone: step.zone}},
+			Status: corev1.NodeStatus{
+				Addresses:  []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: step.ip}},
+				Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, LastHeartbeatTime: metav1.Unix(int64(i), 0)}},
+			},
+		}
+		if step.apply == nil {
+			step.apply = func(n *corev1.Node) error { return s.Update(n) }
+		}
+		if err := step.apply(node); err != nil {
+			t.Fatal(err)
+		}
+		if changes, _, _ := s.queue.take(); len(changes) != step.want {
+			t.Errorf("%s queued %d changes, want %d", step.name, len(changes), step.want)
 		}
 	}
 }

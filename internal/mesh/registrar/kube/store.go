@@ -2,9 +2,12 @@ package kube
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/cache"
 
 	"aether.io/aether/internal/kube/relist"
@@ -22,13 +25,13 @@ type status struct {
 }
 
 // store receives the objects of one watch from a client-go reflector and queues them. The join holds the
-// objects, so the store remembers only their keys.
+// objects, so the store remembers only their keys, and the Nodes in order to drop their heartbeats.
 type store struct {
 	kind  object.Kind
 	queue *queue
 
-	mu    sync.Mutex // guards the fields below
-	keys  map[object.Key]struct{}
+	mu    sync.Mutex                  // guards the fields below
+	keys  map[object.Key]*corev1.Node // nil for other kinds
 	state status
 }
 
@@ -54,9 +57,17 @@ func (s *store) Add(item any) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.keys[c.Key] = struct{}{}
-	s.queue.put(c)
+	node, _ := c.Object.(*corev1.Node)
+	if !sameNode(s.keys[c.Key], node) {
+		s.keys[c.Key] = node
+		s.queue.put(c)
+	}
 	return nil
+}
+
+// sameNode reports whether both trimmed Nodes exist and are equal for the join.
+func sameNode(a, b *corev1.Node) bool {
+	return a != nil && b != nil && maps.Equal(a.Labels, b.Labels) && slices.Equal(a.Status.Addresses, b.Status.Addresses)
 }
 
 // Update implements cache.ReflectorStore.
@@ -77,14 +88,14 @@ func (s *store) Delete(item any) error {
 
 // Replace implements cache.ReflectorStore. It queues a whole list as one batch.
 func (s *store) Replace(items []any, resourceVersion string) error {
-	keys := make(map[object.Key]struct{}, len(items))
+	keys := make(map[object.Key]*corev1.Node, len(items))
 	changes := make([]object.Change, 0, len(items))
 	for _, item := range items {
 		c, err := s.change(item)
 		if err != nil {
 			return err
 		}
-		keys[c.Key] = struct{}{}
+		keys[c.Key], _ = c.Object.(*corev1.Node)
 		changes = append(changes, c)
 	}
 	s.mu.Lock()

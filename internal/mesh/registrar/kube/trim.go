@@ -14,11 +14,9 @@ import (
 func trim(o any) {
 	switch o := o.(type) {
 	case *corev1.Service:
-		export := o.Labels[mesh.ExportLabel]
-		o.ObjectMeta, o.Status = trimMeta(&o.ObjectMeta), corev1.ServiceStatus{}
-		if export != "" {
-			o.Labels = map[string]string{mesh.ExportLabel: export}
-		}
+		labels := pick(o.Labels, mesh.ExportLabel, mesh.HTTPLabel)
+		o.ObjectMeta, o.Status = trimMeta(&o.ObjectMeta), corev1.ServiceStatus{LoadBalancer: o.Status.LoadBalancer}
+		o.Labels = labels
 	case *discoveryv1.EndpointSlice:
 		service := o.Labels[discoveryv1.LabelServiceName]
 		o.ObjectMeta = trimMeta(&o.ObjectMeta)
@@ -27,7 +25,7 @@ func trim(o any) {
 		o.ObjectMeta = trimMeta(&o.ObjectMeta)
 	case *corev1.Node:
 		zone := o.Labels[corev1.LabelTopologyZone]
-		*o = corev1.Node{ObjectMeta: trimMeta(&o.ObjectMeta)}
+		*o = corev1.Node{ObjectMeta: trimMeta(&o.ObjectMeta), Status: corev1.NodeStatus{Addresses: o.Status.Addresses}}
 		o.Labels = map[string]string{corev1.LabelTopologyZone: zone}
 	case *corev1.Pod:
 		status := corev1.PodStatus{Phase: o.Status.Phase, PodIPs: o.Status.PodIPs}
@@ -46,4 +44,17 @@ func trimMeta(m *metav1.ObjectMeta) metav1.ObjectMeta {
 		Namespace: m.Namespace, Name: m.Name, UID: m.UID, ResourceVersion: m.ResourceVersion,
 		CreationTimestamp: m.CreationTimestamp, DeletionTimestamp: m.DeletionTimestamp,
 	}
+}
+
+// pick returns the named labels, including those with an empty value, or nil if there are none.
+func pick(labels map[string]string, names ...string) (kept map[string]string) {
+	for _, name := range names {
+		if value, set := labels[name]; set {
+			if kept == nil {
+				kept = map[string]string{}
+			}
+			kept[name] = value
+		}
+	}
+	return kept
 }

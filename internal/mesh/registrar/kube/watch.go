@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -46,7 +47,7 @@ type watcher struct {
 
 func (b *Backend) addWatch(kind object.Kind, namespace string, client rest.Interface, resource string, example runtime.Object) {
 	b.watches = append(b.watches, &watcher{
-		store:   &store{kind: kind, queue: b.queue, keys: map[object.Key]struct{}{}},
+		store:   &store{kind: kind, queue: b.queue, keys: map[object.Key]*corev1.Node{}},
 		backend: b, namespace: namespace, resource: resource, example: example,
 		api: cache.NewFilteredListWatchFromClient(client, resource, namespace, func(*metav1.ListOptions) {}),
 	})
