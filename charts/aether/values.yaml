@@ -304,6 +304,10 @@ mesh:
   enabled: false
   # Name of this cluster in endpoint records, etcd keys and telemetry. Each cluster of a mesh needs its own.
   clusterName: aether
+  # Default of the label aether.io/http on namespaces and Services. With declared, every Service port that declares
+  # HTTP is handled as HTTP. With on-demand, it is carried as TCP until a route, or a MeshConfig's access logs, traces
+  # or pod metrics, need HTTP. Applications cannot trust x-forwarded-client-cert on a port that is carried as TCP.
+  http: declared
   # Quota for the estimated memory that one namespace's Services and their routes use on each node. Services over
   # the quota stay outside the mesh, newest first. 0 disables the quota. null means 3/8 of
   # mesh.agent.envoy.resources.limits.memory, which is 384Mi by default, or 1536Mi without that limit.

@@ -73,6 +73,9 @@ spec:
             {{- end }}
             {{- if include "aether.mesh" . }}
             - --mesh-memory={{ include "aether.meshMemory" . }}
+            {{- with .Values.mesh.http }}
+            - --mesh-http={{ . }}
+            {{- end }}
             {{- end }}
             {{- if not (include "aether.dedicated" .) }}
             - --dedicated-gateways=false

@@ -26,7 +26,7 @@ automountServiceAccountToken: false
 {{ include "aether.watchedRole" (dict "root" . "account" "aether-registrar" "metadata" $labels "rules" (include "aether.registrarRules" .)) }}
 {{- $nodes := include "aether.clusterName" (dict "root" . "name" "aether-registrar-nodes") }}
 ---
-# Agents need the zone label of their node to apply topology hints.
+# Agents need the zone label of their node to apply topology hints, and node addresses to capture node ports.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -145,6 +145,7 @@ func TestInvalidValuesAreRejected(t *testing.T) {
 		"spire.adminSocket=admin.sock":                       "at '/spire/adminSocket'",
 		"spire.enabled=true,mesh.enabled=true":               "spire.trustDomain is required",
 		"spire.enabled=maybe":                                "at '/spire/enabled'",
+		"mesh.http=ondemand":                                 "at '/mesh/http'",
 		"controller.spireWorkloadSocket=/run/agent.sock":     "at '/controller/spireWorkloadSocket'",
 		"images.envoy.digest=latest":                         "at '/images/envoy/digest'",
 		"controller.resources.requests.cpu=much":             "at '/controller/resources/requests/cpu'",
@@ -193,6 +194,9 @@ func TestMissingNewerValuesUseDefaults(t *testing.T) {
 	}
 	if any := render(t, "--set", "sharedProxy.memoryPerNamespace=0"); !strings.Contains(any, flag+"=0\n") {
 		t.Error("the value 0 (unlimited) is not rendered")
+	}
+	if older = render(t, "--set", "mesh.enabled=true,mesh.http=null"); strings.Contains(older, "--mesh-http") {
+		t.Error("--mesh-http is rendered without a value")
 	}
 }
 

@@ -18,6 +18,7 @@ networkPolicy:
 mesh:
   enabled: true
   clusterName: west
+  http: on-demand
   cni: {binDir: /home/kubernetes/bin, confDir: /var/lib/cni/net.d}
   agent:
     debug: true

@@ -617,7 +617,7 @@ rules:
     verbs: [list, watch]
 ---
 # Source: aether/templates/registrar.yaml
-# Agents need the zone label of their node to apply topology hints.
+# Agents need the zone label of their node to apply topology hints, and node addresses to capture node ports.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1150,6 +1150,7 @@ spec:
             - --shared-proxy-listeners=2000
             - --shared-proxy-certificates=4000
             - --mesh-memory=402653184
+            - --mesh-http=declared
             - --proxy-overlap=5m
             - --inspect-port=8083
             - --metrics-bind-address=:8080
