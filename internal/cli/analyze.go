@@ -12,10 +12,14 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/otlpflag"
@@ -205,6 +209,7 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 	}
 	out = append(out, others...)
 	a.readSettings(ctx, i.cluster, stderr)
+	out = append(out, a.pods(ctx, i.cluster, out)...)
 	if a.c.SystemKnown {
 		return out, nil
 	}
@@ -215,6 +220,29 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 	}
 	a.c.System, a.c.SystemKnown = live.System.Model(), true
 	return out, nil
+}
+
+// pods returns a document for each pod that has a reserved port, if a Namespace among the documents is managed.
+// A failure is only reported, because the user's RBAC role may predate this check.
+func (a *analysis) pods(ctx context.Context, cluster *remote.Installation, documents []analyze.Document) (out []analyze.Document) {
+	managed := func(d analyze.Document) bool {
+		return d.Key.Kind == object.Namespace && d.Object != nil && d.Object.GetLabels()[mesh.ManagedLabel] == "true"
+	}
+	if a.c.Mesh == analyze.MeshDisabled || !slices.ContainsFunc(documents, managed) {
+		return nil
+	}
+	err := cluster.VisitPods(ctx, metav1.NamespaceAll, func(p *corev1.Pod) {
+		if pods := analyze.ReadPods(object.Key{Kind: object.Pod, Namespace: p.Namespace, Name: p.Name}, "spec", p); pods != nil {
+			out = append(out, analyze.Document{Pods: pods})
+		}
+	})
+	if apierrors.IsForbidden(err) {
+		err = &remote.PermissionError{Verb: "list", Resource: "pods"}
+	}
+	if err != nil {
+		a.c.Unlisted[object.Pod] = err.Error() + "; container ports that the mesh reserves may go unreported"
+	}
+	return out
 }
 
 // readSettings reads the installation's mesh state and limits. It writes a warning to stderr if it cannot.

@@ -36,7 +36,11 @@ func apiServer(t *testing.T, lists map[string][]string) string {
 		if at < len(items) {
 			page = items[at]
 		}
-		fmt.Fprintf(w, `{"kind":"List","apiVersion":"v1","metadata":{"continue":%q},"items":[%s]}`, more, page)
+		kind := "List"
+		if path.Base(r.URL.Path) == "pods" { // the typed client needs the kind
+			kind = "PodList"
+		}
+		fmt.Fprintf(w, `{"kind":%q,"apiVersion":"v1","metadata":{"continue":%q},"items":[%s]}`, kind, more, page)
 	}))
 	t.Cleanup(server.Close)
 	return kubeconfig(t, server)
@@ -98,6 +102,20 @@ func TestAnalyzeClusterWithLimitedPermissions(t *testing.T) {
 			t.Errorf("output unexpectedly contains %s:\n%s", not, out)
 		}
 	}
+}
+
+func TestAnalyzeClusterReportsReservedContainerPorts(t *testing.T) {
+	lists := map[string][]string{"/api/v1/namespaces": {`{"metadata":{"name":"shop","labels":{"aether.io/managed":"true"}}}`}}
+	expect := func(want string) {
+		t.Helper()
+		if out, _, err := execute(t, "", "analyze", "-A", "--otel-enabled=false", "--kubeconfig", apiServer(t, lists)); !strings.Contains(out, want) || strings.Contains(out, "Pod/blog") {
+			t.Errorf("want %q and no finding for namespace blog: %v\n%s", want, err, out)
+		}
+	}
+	expect("info AET0007: Pod: cannot be listed: you need permission to list pods cluster-wide")
+	const pod = `{"metadata":{"namespace":%q,"name":"web"},"spec":{"containers":[{"ports":[{"containerPort":18004}]}]}}`
+	lists["/api/v1/pods"] = []string{fmt.Sprintf(pod, "blog"), fmt.Sprintf(pod, "shop")}
+	expect("warning AET2209: Pod/shop/web: spec.containers[0].ports[0].containerPort: the mesh reserves port 18004")
 }
 
 func TestAnalyzeReadsWhetherTheMeshIsEnabled(t *testing.T) {

@@ -80,6 +80,7 @@ type Document struct {
 	Object   object.Object    // nil if the object failed validation
 	Problems []LoadProblem    // problems found while loading
 	Foreign  *foreign.Object  // set for an unsupported kind that targets other objects
+	Pods     *Pods            // set for a Pod or a pod template that has a reserved port
 	Skipped  bool             // the document stands for a file that holds no manifest
 }
 
@@ -140,6 +141,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	}
 	a.lint()
 	a.lintTargets()
+	a.lintContainerPorts(documents)
 	return &Translation{Findings: a.sorted(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents}, nil
 }
 

@@ -28,6 +28,10 @@ func (a *analysis) lint() {
 			a.lintGrant(k, o)
 		case *corev1.Namespace:
 			a.lintNamespace(k, o)
+			a.lintHTTPLabel(k, o.Labels)
+		case *corev1.Service:
+			a.lintHTTPLabel(k, o.Labels)
+			a.lintTargetPorts(k, o)
 		case *configv1.AccessPolicy:
 			a.lintAccessPolicy(k, o)
 		}

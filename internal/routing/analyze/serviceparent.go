@@ -157,3 +157,10 @@ func (a *analysis) lintNamespace(k object.Key, o *corev1.Namespace) {
 		a.report(k, code.MeshLabel, "metadata.labels", "label %s has no effect, because the namespace is not in the mesh; add the label %s=true", mesh.MTLSLabel, mesh.ManagedLabel)
 	}
 }
+
+// lintHTTPLabel reports an unknown HTTP mode of a Namespace or a Service.
+func (a *analysis) lintHTTPLabel(k object.Key, labels map[string]string) {
+	if mode, set := labels[mesh.HTTPLabel]; set && !mesh.HTTPMode(mode).IsValid() {
+		a.report(k, code.UnknownHTTPMode, "metadata.labels", "label %s has the value %q, which counts as declared; use %q or %q", mesh.HTTPLabel, mode, mesh.HTTPDeclared, mesh.HTTPOnDemand)
+	}
+}

@@ -177,6 +177,8 @@ func (r *Reader) decode(ctx context.Context, doc *manifest.Document) analyze.Doc
 				found = append(found, manifest.Finding{Severity: manifest.Refused, Path: "data", Message: why})
 			}
 		}
+	} else {
+		d.Pods = readPods(doc.Raw)
 	}
 	for _, f := range found {
 		d.Problems = append(d.Problems, analyze.LoadProblem{

@@ -8,9 +8,11 @@ const (
 	PortBecomesHTTP  ID = "AET2206"
 	HostnamesIgnored ID = "AET2207"
 	MeshLabel        ID = "AET2208"
+	ReservedPort     ID = "AET2209"
+	UnknownHTTPMode  ID = "AET2210"
 )
 
-// mesh returns the codes for routes attached to Services, and for the labels of the mesh.
+// mesh returns the codes for routes attached to Services, and for the labels and ports of the mesh.
 func mesh() []Code {
 	const (
 		accepted = "Accepted"
@@ -61,6 +63,16 @@ func mesh() []Code {
 			ID: MeshLabel, Severity: Warning, Title: "a mesh label of a Namespace has an unknown value or no effect",
 			Meaning: "A namespace is in the mesh only if aether.io/managed is exactly \"true\". In such a namespace, every value of aether.io/mtls other than permissive counts as strict. In other namespaces, aether.io/mtls has no effect.",
 			Fix:     "Set aether.io/managed to \"true\" or \"false\", and aether.io/mtls to strict or permissive.",
+		},
+		{
+			ID: ReservedPort, Severity: Warning, Title: "a container or Service uses a port that the mesh reserves",
+			Meaning: "The mesh listens in every meshed pod, and reserves the TCP ports 18001 to 18004, 18008, 18011 to 18014, 18018, 18021 to 18024 and 18028. An application cannot serve on them. The check covers container ports and the target ports of Services with a selector, in namespaces that are or may be in the mesh.",
+			Fix:     "Move the application to another port, or keep its pods out of the mesh with the label aether.io/managed=false. A Service can keep its port if its targetPort differs.",
+		},
+		{
+			ID: UnknownHTTPMode, Severity: Warning, Title: "the label aether.io/http has an unknown value",
+			Meaning: "On a Namespace or a Service, every value of aether.io/http other than on-demand counts as declared. The mesh then handles each port that declares HTTP as HTTP.",
+			Fix:     "Set aether.io/http to declared or on-demand, or remove the label to inherit the mode.",
 		},
 	}
 }

@@ -1,0 +1,43 @@
+package loader
+
+import (
+	"cmp"
+	"encoding/json"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/analyze"
+)
+
+// podOwner has the fields in which Pods, CronJobs and the other workload kinds describe their pods.
+type podOwner struct {
+	Kind     object.Kind       `json:"kind"`
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     struct {
+		corev1.PodSpec
+		Template    corev1.PodTemplateSpec `json:"template"`
+		JobTemplate struct {
+			Spec struct {
+				Template corev1.PodTemplateSpec `json:"template"`
+			} `json:"spec"`
+		} `json:"jobTemplate"`
+	} `json:"spec"`
+}
+
+// readPods returns the reserved ports of the pods that an object of an unsupported kind describes, or nil.
+func readPods(raw []byte) *analyze.Pods {
+	var o podOwner
+	if json.Unmarshal(raw, &o) != nil { // other kinds may use the same field names
+		return nil
+	}
+	path, template := "spec.template.spec", o.Spec.Template
+	if o.Kind == object.Pod {
+		path, template = "spec", corev1.PodTemplateSpec{ObjectMeta: o.Metadata, Spec: o.Spec.PodSpec}
+	} else if job := o.Spec.JobTemplate.Spec.Template; len(job.Spec.Containers) > 0 {
+		path, template = "spec.jobTemplate.spec.template.spec", job
+	}
+	owner := object.Key{Kind: o.Kind, Namespace: cmp.Or(o.Metadata.Namespace, metav1.NamespaceDefault), Name: o.Metadata.Name}
+	return analyze.ReadPods(owner, path, &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec})
+}
