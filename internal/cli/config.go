@@ -107,16 +107,26 @@ type meshLive struct {
 	system  meshconfig.System
 	objects map[string]*configv1.MeshConfig // by namespace
 	served  map[string][]string             // scopes that serve each namespace's Gateways and meshed pods
+	routed  map[string]bool                 // the Service ports that have routes, as namespace/name/port
 }
 
 // meshConfig fetches the live mesh configuration from the controller.
 func (i *instance) meshConfig(ctx context.Context) (*meshLive, error) {
+	return i.meshConfigIn(ctx, "")
+}
+
+// meshConfigIn is like meshConfig, but considers only the resources of one scope, unless that is "".
+func (i *instance) meshConfigIn(ctx context.Context, scopeName string) (*meshLive, error) {
+	path := inspect.ResourcesPath
+	if scopeName != "" {
+		path += "?scope=" + scopeName
+	}
 	var c inspect.Config
 	if err := i.controller.Get(ctx, inspect.ConfigPath, &c); err != nil {
 		return nil, err
 	}
 	var resources []inspect.Resource
-	if err := i.controller.Get(ctx, inspect.ResourcesPath, &resources); err != nil {
+	if err := i.controller.Get(ctx, path, &resources); err != nil {
 		return nil, err
 	}
 	return readMesh(c, resources)
@@ -125,7 +135,7 @@ func (i *instance) meshConfig(ctx context.Context) (*meshLive, error) {
 func readMesh(c inspect.Config, resources []inspect.Resource) (*meshLive, error) {
 	live := &meshLive{
 		release: c.ReleaseNamespace, system: c.System.Model(),
-		objects: map[string]*configv1.MeshConfig{}, served: map[string][]string{},
+		objects: map[string]*configv1.MeshConfig{}, served: map[string][]string{}, routed: map[string]bool{},
 	}
 	for _, m := range c.MeshConfigs {
 		spec, _, err := meshconfig.Parse(m.Spec)
@@ -137,6 +147,9 @@ func readMesh(c inspect.Config, resources []inspect.Resource) (*meshLive, error)
 	for _, r := range resources {
 		if r.Type == "Telemetry" && r.Scope == scope.Mesh().String() { // one for each managed namespace
 			live.served[r.Name] = append(live.served[r.Name], r.Scope)
+		}
+		if r.Type == "RoutedPort" {
+			live.routed[r.Name] = true
 		}
 		if r.Type != "Listener" {
 			continue

@@ -31,7 +31,8 @@ const getHelp = `Show one aspect of a running Aether:
   resources   the Envoy resources sent to proxies and the objects they come from
   identity    the CA and the certificate requests it granted or denied
   replicas    the controller replicas of a cluster, and whether they report to the queried one
-  workloads   each pod's identity and mTLS mode in the mesh, or why it is not meshed
+  workloads   each pod's identity and mTLS mode in the mesh, or why it is not meshed,
+              and whether the ports of its Services are carried as HTTP or as TCP
 
 Columns for proxies:
 
@@ -67,9 +68,17 @@ Reasons for workloads, besides those of the pod condition aether.io/Meshed:
   temporary      NotScheduled, Pending, Leaving, Terminating
   no permission  Unknown
 
+A second table lists the TCP ports of the Services that select meshed pods:
+
+  CARRIED AS   WHY
+  HTTP         Route, Declared, Telemetry
+  TCP          OnDemand, NotDeclared, Headless
+  unknown      Unknown
+
 Workloads are read from the Kubernetes API, and need permission to list pods. Without permission
 to read the namespace, its AccessPolicies or the pods of the release namespace, some values are
-unknown.`
+unknown. Ports need permission to list services. Their routes and telemetry settings come from
+the controller, which needs permission to create pods/portforward in the release namespace.`
 
 // getOptions holds the options of the get command.
 type getOptions struct {
@@ -146,7 +155,7 @@ func (o *getOptions) workloads(ctx context.Context, i *instance, stderr io.Write
 			return nil, nil, fmt.Errorf("kubeconfig: %w", err)
 		}
 	}
-	v, err := listWorkloads(ctx, i.cluster, o.namespace, stderr)
+	v, err := listWorkloads(ctx, i, o.namespace, stderr)
 	return v, func(w io.Writer) { workloadTable(w, v, o.namespace) }, err
 }
 

@@ -72,6 +72,7 @@ func outputs() map[string]any {
 		"get-workloads": []workload{{
 			Namespace: "shop", Name: "web-1", Node: "node", ServiceAccount: "web", Meshed: true, Identity: "spiffe://cluster.local/ns/shop/sa/web",
 			MTLS: "strict", Reason: reasonNoAgent, Message: "m",
+			Ports: []workloadPort{{Service: "web", Port: 80, CarriedAs: "TCP", Reason: "OnDemand", Message: "m"}},
 		}},
 		"get-resources": []inspect.Resource{{Scope: "shared", Type: "Cluster", Name: "default/shop/80", Hash: "0e", Bytes: 3, Origin: []string{"Service/default/shop"}}},
 		"get-identity": inspect.Identity{

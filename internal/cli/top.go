@@ -43,6 +43,9 @@ func topCommand(env Environment) *cobra.Command {
 Without an argument, the command shows both. A caller is a Gateway or a ServiceAccount. The
 figures cover the last 10 s, or the interval if that is longer, and omit idle rows.
 
+A port that the mesh carries as TCP has no request figures, even if it serves HTTP. This command
+does not change how a port is carried; "aetherctl get workloads" shows the reason.
+
 The figures come from the proxies and agents, which record requests only while the command runs
 and for two minutes afterwards. Pods that cannot be read are listed under INCOMPLETE.
 

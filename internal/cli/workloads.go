@@ -28,9 +28,10 @@ type workload struct {
 	Identity       string `json:"identity,omitempty"` // set if the pod is meshed and the trust domain is known
 	MTLS           string `json:"mtls"`               // strict, permissive, none or unknown
 	// Policies names the AccessPolicies that select the pod. They protect it only if it is meshed.
-	Policies []string `json:"policies,omitempty"`
-	Reason   string   `json:"reason,omitempty"` // why the pod is not meshed, or a problem of a meshed pod
-	Message  string   `json:"message,omitempty"`
+	Policies []string       `json:"policies,omitempty"`
+	Reason   string         `json:"reason,omitempty"` // why the pod is not meshed, or a problem of a meshed pod
+	Message  string         `json:"message,omitempty"`
+	Ports    []workloadPort `json:"ports,omitempty"` // set if the pod is meshed and is not leaving
 }
 
 // meshView holds the facts that explain a pod's membership. The user may lack permission to read them.
@@ -41,11 +42,14 @@ type meshView struct {
 	labels      map[string]map[string]string // by namespace; a namespace is absent if unknown
 	removing    bool
 	policies    map[string][]accesspolicy.Policy // by namespace, sorted by name
+	services    map[string][]*corev1.Service     // those with a selector, by namespace, sorted by name
+	live        *meshLive                        // nil if unknown
 }
 
 // listWorkloads lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
 // missing permissions to stderr.
-func listWorkloads(ctx context.Context, cluster *remote.Installation, namespace string, stderr io.Writer) ([]workload, error) {
+func listWorkloads(ctx context.Context, i *instance, namespace string, stderr io.Writer) ([]workload, error) {
+	cluster := i.cluster
 	v, warnings, err := readMeshView(ctx, cluster, namespace)
 	if err != nil {
 		return nil, err
@@ -60,6 +64,11 @@ func listWorkloads(ctx context.Context, cluster *remote.Installation, namespace 
 	for _, p := range policies {
 		v.policies[p.Namespace] = append(v.policies[p.Namespace], accesspolicy.Compile(p, "")) // only the selector is used
 	}
+	unlisted, err := v.readServices(ctx, cluster, namespace)
+	if err != nil {
+		return nil, err
+	}
+	warnings = slices.Concat(warnings, unlisted, v.readController(ctx, i))
 	out := []workload{}
 	if err := cluster.VisitPods(ctx, namespace, func(p *corev1.Pod) { out = append(out, v.describe(p)) }); err != nil {
 		return nil, err
@@ -125,6 +134,9 @@ func (v meshView) describe(p *corev1.Pod) workload {
 		w.Identity = mesh.Identity(v.settings.TrustDomain, p)
 	}
 	why, _ := v.exclusion(p)
+	if why == "" {
+		w.Ports = v.ports(p)
+	}
 	switch labels, known := v.labels[p.Namespace]; {
 	case len(w.Policies) > 0 && why == "":
 		w.MTLS = mesh.MTLSStrict
@@ -208,8 +220,8 @@ func (v meshView) noAgent(p *corev1.Pod) string {
 	return fmt.Sprintf("node %[1]s has no ready agent; see kubectl get pods --namespace %[2]s --field-selector spec.nodeName=%[1]s", p.Spec.NodeName, v.policy.ReleaseNamespace)
 }
 
-// workloadTable prints the pods of a namespace, or of all namespaces if it is "", and then each distinct
-// reason in words.
+// workloadTable prints the pods of a namespace, or of all namespaces if it is "", then their Service
+// ports, and then each distinct reason in words.
 func workloadTable(w io.Writer, list []workload, namespace string) {
 	if len(list) == 0 {
 		fmt.Fprintln(w, "no pods found in namespace "+cmp.Or(namespace, "*")+"; select another with -n, or all with -A")
@@ -238,6 +250,7 @@ func workloadTable(w io.Writer, list []workload, namespace string) {
 			reasons = append(reasons, p.Reason+": "+p.Message)
 		}
 	}
+	portTable(w, list, namespace == "")
 	slices.Sort(reasons)
 	printList(w, "", "Reasons", slices.Compact(reasons))
 }

@@ -18,9 +18,10 @@ import (
 // specs, so they need neither port forwarding nor a working controller.
 type Settings struct {
 	MeshEnabled bool
-	MeshDomain  string   // empty if no registrar pod exists
-	TrustDomain string   // the trust domain in the SPIFFE IDs of meshed pods
-	Watched     []string // empty means all namespaces
+	MeshDomain  string        // empty if no registrar pod exists
+	TrustDomain string        // the trust domain in the SPIFFE IDs of meshed pods
+	MeshHTTP    mesh.HTTPMode // the mode of namespaces without the label
+	Watched     []string      // empty means all namespaces
 
 	SharedOnly bool // dedicatedGateways.enabled is false
 	// The per-namespace quotas, as flag values. Empty means the default.
@@ -54,6 +55,7 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 	s.SharedMemory = FlagValue(controller, "--shared-proxy-memory")
 	s.SharedListeners = FlagValue(controller, "--shared-proxy-listeners")
 	s.SharedCertificates = FlagValue(controller, "--shared-proxy-certificates")
+	s.MeshHTTP = cmp.Or(mesh.HTTPMode(FlagValue(controller, "--mesh-http")), mesh.HTTPDeclared)
 	s.MeshMemory = FlagValue(controller, "--mesh-memory")
 	if !s.MeshEnabled {
 		return s, nil
@@ -128,6 +130,12 @@ func (i *Installation) VisitPods(ctx context.Context, namespace string, visit fu
 			return nil
 		}
 	}
+}
+
+// Services returns the Services of a namespace, or of all namespaces if it is "", in API order. A missing
+// permission is a [*PermissionError].
+func (i *Installation) Services(ctx context.Context, namespace string) ([]corev1.Service, error) {
+	return Select[corev1.Service](ctx, i, Collection{Resource: corev1.SchemeGroupVersion.WithResource("services"), Namespace: namespace}, Selector{})
 }
 
 // NamespaceLabels returns the labels of a namespace, or of all namespaces if it is "", by name.

@@ -1,0 +1,173 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/scope"
+)
+
+// workloadPort is a TCP port of a Service that selects a meshed pod.
+type workloadPort struct {
+	Service   string `json:"service"`
+	Port      int32  `json:"port"`
+	CarriedAs string `json:"carriedAs"` // HTTP, TCP or unknown
+	Reason    string `json:"reason"`    // a mesh.Carriage, Headless or Unknown
+	Message   string `json:"message"`
+}
+
+// controllerTimeout limits the wait for the controller, because the command must also work while it is down.
+const controllerTimeout = 5 * time.Second
+
+// readServices adds the Services that select pods to the view.
+func (v *meshView) readServices(ctx context.Context, cluster *remote.Installation, namespace string) (warnings []string, err error) {
+	services, err := cluster.Services(ctx, namespace)
+	if denied, is := errors.AsType[*remote.PermissionError](err); is {
+		return []string{"Service ports are not shown: " + denied.Error()}, nil
+	}
+	v.services = map[string][]*corev1.Service{}
+	for n := range services {
+		if s := &services[n]; len(s.Spec.Selector) > 0 && s.Spec.Type != corev1.ServiceTypeExternalName {
+			v.services[s.Namespace] = append(v.services[s.Namespace], s)
+		}
+	}
+	return nil, err
+}
+
+// readController adds the routed ports and the MeshConfigs in effect to the view, if there may be a port to
+// describe. Only the controller knows them: routes of any namespace count, and so do last known good versions.
+func (v *meshView) readController(ctx context.Context, i *instance) (warnings []string) {
+	if len(v.services) == 0 || v.settings != nil && !v.settings.MeshEnabled {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
+	defer cancel()
+	var err error
+	if v.live, err = i.meshConfigIn(ctx, scope.Mesh().String()); err != nil {
+		return []string{"the routes and telemetry settings that make a port HTTP are unknown: " + i.explain(err).Error()}
+	}
+	return nil
+}
+
+// ports returns the ports of the Services that select a pod.
+func (v meshView) ports(p *corev1.Pod) (out []workloadPort) {
+	for _, s := range v.services[p.Namespace] {
+		if !labels.ValidatedSetSelector(s.Spec.Selector).Matches(labels.Set(p.Labels)) {
+			continue
+		}
+		for n := range s.Spec.Ports {
+			if port := &s.Spec.Ports[n]; mesh.IsTCP(port) {
+				out = append(out, v.describePort(s, port))
+			}
+		}
+	}
+	return out
+}
+
+// describePort decides as the agents do. It takes each unknown fact to favor TCP, so a result of HTTP is certain.
+func (v meshView) describePort(s *corev1.Service, port *corev1.ServicePort) workloadPort {
+	result := func(carriedAs, reason, message string) workloadPort {
+		return workloadPort{Service: s.Name, Port: port.Port, CarriedAs: carriedAs, Reason: reason, Message: message}
+	}
+	if s.Spec.ClusterIP == corev1.ClusterIPNone {
+		return result("TCP", "Headless", "callers connect to pod IPs")
+	}
+	mode, source := v.httpMode(s)
+	use := mesh.PortUse{Declared: mesh.DeclaresHTTP(port), OnDemand: mode != mesh.HTTPDeclared}
+	var telemetry string
+	if v.live != nil {
+		telemetry = v.live.telemetry(s.Namespace)
+		use.Routed, use.Observed = v.live.routed[fmt.Sprintf("%s/%s/%d", s.Namespace, s.Name, port.Port)], telemetry != ""
+	}
+	carriage := use.Carriage()
+	message := map[mesh.Carriage]string{
+		mesh.HTTPForRoute:      "a route is attached to the port",
+		mesh.HTTPByDeclaration: "the port declares HTTP, and " + source + " selects the mode declared",
+		mesh.HTTPForTelemetry:  telemetry,
+		mesh.TCPOnDemand:       source + " selects on-demand; HTTP only for callers whose namespace has logs, traces or pod metrics",
+		mesh.TCPUndeclared:     "neither the port's name nor its appProtocol declares HTTP",
+	}[carriage]
+	switch {
+	case carriage.IsHTTP():
+		return result("HTTP", string(carriage), message)
+	case use.Declared && mode == "":
+		return result("unknown", "Unknown", "the port declares HTTP, but "+source+" cannot be read")
+	case v.live == nil && use.Declared:
+		return result("unknown", "Unknown", "TCP unless a route or telemetry needs HTTP; the controller cannot be read")
+	case v.live == nil:
+		return result("unknown", "Unknown", "TCP unless a route names the port; the controller cannot be read")
+	}
+	return result("TCP", string(carriage), message)
+}
+
+// httpMode returns the mode of a Service and the setting that selects it. The mode is "" if that setting
+// cannot be read.
+func (v meshView) httpMode(s *corev1.Service) (mode mesh.HTTPMode, source string) {
+	if mode = mesh.HTTPModeOf(s.Labels); mode != "" {
+		return mode, "the Service's label " + mesh.HTTPLabel
+	}
+	namespace, known := v.labels[s.Namespace]
+	if mode = mesh.HTTPModeOf(namespace); mode != "" || !known {
+		return mode, "the namespace's label " + mesh.HTTPLabel
+	}
+	if v.settings != nil {
+		mode = v.settings.MeshHTTP
+	}
+	return mode, "the Helm value mesh.http"
+}
+
+// telemetry describes a setting that makes the agents observe the requests of a namespace, or returns "".
+func (l *meshLive) telemetry(namespace string) string {
+	if !slices.Contains(l.served[namespace], scope.Mesh().String()) { // it has no Telemetry record
+		return ""
+	}
+	switch e := l.effective(namespace); {
+	case e.AccessLogs.Value:
+		return "access logs are enabled in the namespace"
+	case e.Tracing.Value && l.system.OTelEndpoint != "":
+		return "tracing is enabled in the namespace"
+	case e.EmitStatsPod.Value:
+		return "pod metrics are enabled in the namespace"
+	}
+	return ""
+}
+
+// portTable prints each Service port of the pods once. It prints nothing if there are none.
+func portTable(w io.Writer, list []workload, withNamespace bool) {
+	type namespacedPort struct {
+		namespace string
+		workloadPort
+	}
+	distinct := map[namespacedPort]struct{}{}
+	for _, pod := range list {
+		for _, port := range pod.Ports {
+			distinct[namespacedPort{pod.Namespace, port}] = struct{}{}
+		}
+	}
+	if len(distinct) == 0 {
+		return
+	}
+	first := 1 // the index of the first column
+	if withNamespace {
+		first = 0
+	}
+	fmt.Fprintln(w)
+	row(w, []string{"NAMESPACE", "SERVICE", "PORT", "CARRIED AS", "WHY"}[first:]...)
+	for _, p := range slices.SortedFunc(maps.Keys(distinct), func(a, b namespacedPort) int {
+		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port))
+	}) {
+		row(w, []string{p.namespace, p.Service, strconv.Itoa(int(p.Port)), p.CarriedAs, p.Reason + ": " + p.Message}[first:]...)
+	}
+}
