@@ -107,8 +107,9 @@ e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
 e2e-programs: component-programs cluster-programs cluster-packages
 
 .PHONY: e2e-full
-e2e-full: e2e ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, cert-manager, two clusters, chaos and long-test
+e2e-full: e2e ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, mesh conformance with HTTP on demand, cert-manager, two clusters, chaos and long-test
 	@$(call on-new-cluster,long-pods-test database-test node-test demo-mesh spire-test)
+	@trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down conformance-on-demand
 	@$(MAKE) cert-manager-test
 	@$(MAKE) multi-cluster-test
 	@$(MAKE) chaos
@@ -335,6 +336,10 @@ REPORT ?= test/conformance/report.yaml
 conformance: cluster-up ## run the Gateway API conformance suite twice (RUNS=1, REPORT=file, TESTS=regexp)
 	@$(GO) build -o .build/conform ./tools/conform
 	@.build/conform -version '$(VERSION)' -runs $(RUNS) -report $(REPORT) -run '$(TESTS)'
+
+.PHONY: conformance-on-demand
+conformance-on-demand: ## run the suite's mesh tests once with mesh.http=on-demand, without a report
+	@$(MAKE) conformance RUNS=1 TESTS='^Mesh' VALUES=test/conformance/on-demand.values.yaml
 
 .PHONY: $(CLUSTER)
 $(CLUSTER):

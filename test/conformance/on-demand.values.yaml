@@ -1,0 +1,3 @@
+# Helm values for "make conformance-on-demand".
+mesh:
+  http: on-demand
