@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -53,7 +53,7 @@ func (u *up) images(ctx context.Context) error {
 // ImportImage builds an image and imports it into each node that has no image of that name. Pods must use
 // imagePullPolicy IfNotPresent.
 func (c Cluster) ImportImage(ctx context.Context, img image.Image) error {
-	archive := c.path("image-" + strconv.Itoa(os.Getpid()) + ".tar")
+	archive := c.path("image-" + rand.Text() + ".tar") // tests import images concurrently
 	defer os.Remove(archive)
 	made := false
 	for _, n := range c.nodes() {
