@@ -49,7 +49,7 @@ func TestPodsFollowAccessPolicies(t *testing.T) {
 
 	r.awaitCaller(alice, web, r.identity("alice"))
 	r.awaitDenial(request{dial: bob, address: web}, r.identity("bob"))
-	r.awaitDenial(request{dial: bob, address: net.JoinHostPort(r.PodField("server", ".status.podIP"), "8080")}, r.identity("bob"))
+	r.awaitDenial(request{dial: bob, address: net.JoinHostPort(r.podIP("server"), "8080")}, r.identity("bob"))
 	r.awaitDenial(edge, svid.SharedProxyAccount)
 	r.awaitRefusal(r.from("opted-out"), web) // the namespace is permissive, but a selected pod is strict
 	if s, err := traffic.Connect(t.Context(), bob, greeting); err == nil {

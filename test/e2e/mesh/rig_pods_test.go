@@ -30,6 +30,9 @@ const (
 const (
 	managed = mesh.ManagedLabel + "=true"
 	strict  = mesh.MTLSLabel + "=" + mesh.MTLSStrict
+
+	declared = mesh.HTTPLabel + "=" + string(mesh.HTTPDeclared)
+	onDemand = mesh.HTTPLabel + "=" + string(mesh.HTTPOnDemand)
 )
 
 const (
@@ -116,6 +119,8 @@ const restricted = pods.Restricted
 
 func (r rig) pod(name string) string { r.Helper(); return r.PodField(name, ".metadata.name") }
 
+func (r rig) podIP(name string) string { r.Helper(); return r.PodField(name, ".status.podIP") }
+
 // from returns a dialer inside an application's first pod.
 func (r rig) from(name string) traffic.Dial { r.Helper(); return r.DialFrom(r.pod(name)) }
 
@@ -144,7 +149,8 @@ func (r rig) awaitMeshed(status string) {
 	})
 }
 
-// awaitCaller waits until a request to address arrives with the identity, where "" means in plaintext.
+// awaitCaller waits until a request to address arrives with the identity, where "" means in plaintext
+// or as TCP.
 func (r rig) awaitCaller(dial traffic.Dial, address, identity string) {
 	r.Helper()
 	r.Eventually(func(ctx context.Context) string {

@@ -32,6 +32,7 @@ func TestPodsMeshTraffic(t *testing.T) {
 	r := newRig(t, managed, strict)
 	outside := r.sibling("outside")
 	r.Apply("{apiVersion: v1, kind: Service, metadata: {name: headless}, spec: {clusterIP: None, selector: {app: server}}}")
+	r.Apply(transparencyServices)
 	r.Gateway("edge", "shop.example.com", "server")
 	r.Deploy(app{Name: "server", Node: serverNode}) // it turns ready only if the kubelet's probes pass
 	outside.Deploy(app{Name: "client", Node: clientNode}, app{Name: "server", Node: serverNode})
@@ -52,9 +53,15 @@ func TestPodsMeshTraffic(t *testing.T) {
 		"a Gateway reaches a strict pod":                   strictMesh.checkGateway,
 		"aetherctl lists identities, modes and exclusions": strictMesh.checkWorkloads,
 		"aetherctl shows live traffic":                     strictMesh.checkTop,
+		"the server sees the caller's IP":                  strictMesh.checkPeerAddress,
+		"node ports and LoadBalancer addresses are meshed": strictMesh.checkExternalAddresses,
+		"a Service without endpoints refuses connections":  strictMesh.checkNoEndpoints,
+		"a Service switches to HTTP on demand and back":    strictMesh.checkOnDemand,
 	} {
 		t.Run(name, func(t *testing.T) { check(strictMesh{r.in(t), outside.in(t)}) })
 	}
+	// This check is last, because the others need the server's pod.
+	t.Run("a connection to a pod IP closes with the pod", func(t *testing.T) { strictMesh{r.in(t), outside.in(t)}.checkPodDeletion() })
 }
 
 func (m strictMesh) checkHTTP() {
@@ -79,7 +86,7 @@ func (m strictMesh) checkWebSocket() {
 }
 
 func (m strictMesh) checkTCP() {
-	for _, address := range []string{m.ServiceAddress("server", "90"), net.JoinHostPort(m.PodField("server", ".status.podIP"), "9090")} {
+	for _, address := range []string{m.ServiceAddress("server", "90"), net.JoinHostPort(m.podIP("server"), "9090")} {
 		s := m.open(m.from("alice"), address)
 		if want := m.pod("server"); s.Server != want {
 			m.Errorf("%s greeted as %q, want %q", address, s.Server, want)
@@ -145,7 +152,7 @@ func (m strictMesh) checkEncryption() {
 		}
 	}
 	m.open(alice, greeting).check(m, secret)
-	m.open(alice, net.JoinHostPort(m.PodField("server", ".status.podIP"), "9090")).check(m, secret)
+	m.open(alice, net.JoinHostPort(m.podIP("server"), "9090")).check(m, secret)
 	packets, err := capture.Stop()
 	if err != nil {
 		m.Fatal(err)
@@ -160,7 +167,7 @@ func (m strictMesh) checkEncryption() {
 
 func (m strictMesh) checkPlaintextRefused() {
 	for name, dial := range map[string]traffic.Dial{"another namespace": m.outside.from("client"), "an opted-out pod": m.from("opted-out")} {
-		for _, address := range []string{m.ServiceAddress("server", "80"), net.JoinHostPort(m.PodField("server", ".status.podIP"), "9090")} {
+		for _, address := range []string{m.ServiceAddress("server", "80"), net.JoinHostPort(m.podIP("server"), "9090")} {
 			conn, err := dial(m.Context(), "tcp", address)
 			if err == nil {
 				_ = conn.Close()
