@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -46,6 +47,10 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 	r.awaitMeshed("True")
 	r.awaitCaller(client, web, r.identity("client"))
 	r.awaitRefusal(outside.from("client"), web)
+	additions := []string{"table inet aether {", "table inet aether_return {", "lookup 133", "table 133", "tcp_tw_reuse:1"}
+	r.awaitNetwork("client", fmt.Sprintf("with %q", additions), func(state string) bool {
+		return !slices.ContainsFunc(additions, func(addition string) bool { return !strings.Contains(state, addition) })
+	})
 	r.progress(inner)
 	plain.check(t, "opened before joining")
 	meshed := r.open(client, greeting)
@@ -54,7 +59,7 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 	r.awaitMeshed("")
 	r.awaitCaller(outside.from("client"), web, "")
 	serviceIP, _, _ := strings.Cut(web, ":")
-	r.awaitRules("client", "without "+serviceIP, func(rules string) bool { return !strings.Contains(rules, serviceIP+" ") })
+	r.awaitNetwork("client", "without "+serviceIP, func(state string) bool { return !strings.Contains(state, serviceIP+" ") })
 	r.progress(inner)
 	plain.check(t, "opened before joining")
 	meshed.check(t, "opened before leaving")
@@ -65,22 +70,35 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 	if err := meshed.Close(); err != nil {
 		t.Error(err)
 	}
-	r.awaitRules("client", "none", func(rules string) bool { return rules == "" })
+	r.awaitOriginalNetwork("client")
 	if restarts := r.Kubectl("get", "pods", "--output=jsonpath={.items[*].status.containerStatuses[*].restartCount}"); restarts != "0 0" {
 		t.Errorf("the pods restarted %s times", restarts)
 	}
 }
 
-// awaitRules waits until the nftables rules in an application's pod are as described.
-func (r rig) awaitRules(name, description string, ok func(rules string) bool) {
+// showNetwork prints the nftables rules, and the routing rules, routes and sysctl that the agent changes.
+const showNetwork = `nft list ruleset
+ip rule show table 133
+ip route show table all | sed -n '/ table 133 /p'
+grep -H . /proc/sys/net/ipv4/tcp_tw_reuse`
+
+// awaitOriginalNetwork waits until nothing of the mesh remains in the network namespace of an application's pod.
+func (r rig) awaitOriginalNetwork(name string) {
+	r.Helper()
+	const original = "/proc/sys/net/ipv4/tcp_tw_reuse:2\n"
+	r.awaitNetwork(name, "only "+original, func(state string) bool { return state == original })
+}
+
+// awaitNetwork waits until the output of showNetwork in an application's pod is as described.
+func (r rig) awaitNetwork(name, description string, ok func(state string) bool) {
 	r.Helper()
 	namespace := fmt.Sprintf("--net=/proc/%d/ns/net", r.Process(r.Namespace, r.pod(name), "probe"))
 	r.Eventually(func(ctx context.Context) string {
-		rules, err := exec.CommandContext(ctx, "nsenter", namespace, "nft", "list", "ruleset").CombinedOutput()
-		if err == nil && ok(string(rules)) {
+		state, err := exec.CommandContext(ctx, "nsenter", namespace, "sh", "-ec", showNetwork).CombinedOutput()
+		if err == nil && ok(string(state)) {
 			return ""
 		}
-		return fmt.Sprintf("the rules of %s should be: %s (error: %v)\n%s", name, description, err, rules)
+		return fmt.Sprintf("the network state of %s should be: %s (error: %v)\n%s", name, description, err, state)
 	})
 }
 
@@ -99,7 +117,7 @@ func TestPodsWorkAfterUninstalling(t *testing.T) {
 	r.progress(flow)
 	flow.Stop(t)
 	r.awaitMeshed("")
-	r.awaitRules("server", "none", func(rules string) bool { return rules == "" })
+	r.awaitOriginalNetwork("server")
 	r.roll("server") // a pod that started with the plugin stops, and a new one starts
 	r.awaitCaller(client, web, "")
 }
