@@ -1,15 +1,15 @@
 package image
 
-// Redis returns Debian's Redis with redis-cli and redis-benchmark. The server listens on port 6379, needs
-// no password and stores nothing on disk.
+// Redis returns Debian's Redis with redis-cli, redis-benchmark and a shell. The server listens on port 6379,
+// needs no password and stores nothing on disk.
 func Redis() Debian {
 	return Debian{
 		Image: Image{
-			Name: "aether.test/redis:1", User: "65532:65532",
+			Name: "aether.test/redis:2", User: "65532:65532",
 			Entrypoint: []string{"/usr/bin/redis-server", "--protected-mode", "no", "--save", ""},
 		},
 		Packages: []string{"redis-server", "redis-tools"},
-		Programs: []string{"/usr/bin/redis-server", "/usr/bin/redis-cli", "/usr/bin/redis-benchmark"},
+		Programs: []string{"/bin/sh", "/usr/bin/redis-server", "/usr/bin/redis-cli", "/usr/bin/redis-benchmark"},
 	}
 }
 
