@@ -5,12 +5,12 @@
 //	ctl packages                                         install the Debian packages that nodes need
 //	ctl [-dir DIR] [-spire] [-nodes N] up                start the cluster
 //	ctl [-dir DIR] -envoy FILE prepare                   provide Helm and stand-ins for public images
-//	ctl [-dir DIR] [-spire] [-mesh] [-envoy FILE] [-values FILE] install
+//	ctl [-dir DIR] [-spire] [-mesh] [-envoy FILE] [-values FILE] [-revision REVISION] install
 //	ctl [-dir DIR] load ARCHIVE…
 //	ctl [-dir DIR] down
 //
-// The install command installs Aether from bin/. Run ctl through make from the repository root,
-// because make also builds the pause and probe commands.
+// The install command installs Aether from bin/, or from a git revision or a released version. Run ctl
+// through make from the repository root, because make also builds the pause and probe commands.
 package main
 
 import (
@@ -45,6 +45,7 @@ func run(ctx context.Context, args []string) error {
 	nodes := flags.Int("nodes", 2, "number of nodes")
 	envoy := flags.String("envoy", "", "install: the Envoy binary")
 	values := flags.String("values", "", "install: Helm values file")
+	revision := flags.String("revision", "", "install: git revision or released version to install in place of the working tree")
 	mesh := flags.Bool("mesh", false, "install: enable the mesh, unless the values file disables it")
 	withSPIRE := flags.Bool("spire", false, "include SPIRE and configure Aether to use it")
 	if err := flags.Parse(args); err != nil {
@@ -82,7 +83,7 @@ func run(ctx context.Context, args []string) error {
 		if *values != "" {
 			files = append(files, *values)
 		}
-		return install(ctx, release.Config{Cluster: c, Envoy: *envoy, Mesh: *mesh, Values: files})
+		return install(ctx, release.Config{Cluster: c, Envoy: *envoy, Mesh: *mesh, Values: files}, *revision)
 	case "load":
 		return c.Load(ctx, flags.Args()[1:]...)
 	case "down":
@@ -157,8 +158,8 @@ func prepare(ctx context.Context, c cluster.Cluster, envoy string) error {
 	return release.LoadStandIns(ctx, c, envoy, probe)
 }
 
-// install installs Aether from the working tree and prints an example of how to use it.
-func install(ctx context.Context, config release.Config) error {
+// install installs Aether from a revision, or else from the working tree, and prints an example of how to use it.
+func install(ctx context.Context, config release.Config, revision string) error {
 	helm, err := linkHelm(ctx, config.Cluster)
 	if err != nil {
 		return err
@@ -167,7 +168,13 @@ func install(ctx context.Context, config release.Config) error {
 	if err != nil {
 		return err
 	}
-	config.Root, config.Programs, config.Probe, config.Helm = ".", "bin", probe, helm
+	root := "."
+	if revision != "" {
+		if root, err = build.Revision(ctx, root, revision, os.Stderr); err != nil {
+			return err
+		}
+	}
+	config.Root, config.Programs, config.Probe, config.Helm = root, filepath.Join(root, "bin"), probe, helm
 	config.TakeOver, config.Out = true, os.Stderr
 	r, err := release.New(config)
 	if err != nil {
