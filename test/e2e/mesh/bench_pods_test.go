@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/pods"
 	"aether.io/aether/test/framework/traffic"
 	"aether.io/aether/test/framework/wait"
 )
@@ -30,41 +31,82 @@ const rounds = 5
 // BenchmarkMesh prints the cost of the mesh beside unmeshed pods on the same nodes. Run it with
 // -benchtime 1x.
 func BenchmarkMesh(b *testing.B) {
-	plain, meshed, paths := newComparison(b)
-	fmt.Printf("%-50s %20s %20s %20s\n", "median (90th percentile)", "unmeshed", "two minimal Envoys", "meshed")
+	c := newComparison(b)
+	plain, meshed, opaque := c.plain, c.meshed, c.onDemand()
+	for _, r := range []rig{plain, meshed} {
+		r.Deploy(app{Name: "other", Node: serverNode})
+	}
+	paths := []path{plain.path("unmeshed"), c.minimalHTTP, c.declared, c.minimalTCP, opaque}
+	printHeader(paths...)
 	compare("HTTP latency at 1,000 requests/s (ms)", plain.latencies, paths...)
-	compare("Envoy CPU time per request, 32 connections (µs)", plain.requestCost, paths...)
 	compare("HTTP throughput, 32 connections (requests/s)", plain.requestRate, paths...)
 	compare("TCP throughput, one echoed stream (MB/s)", plain.byteRate, paths...)
+	c.compareModes(rounds, opaque)
 	fmt.Printf("%-50s %20s %20s\n", "", "unmeshed", "meshed")
 	compare("pod creation to application start (ms)", rig.startTimes, plain, meshed)
 	compare("EndpointSlice write to first response (ms)", rig.endpointChanges, plain, meshed)
 	fmt.Printf("%-50s %20.2f %20.2f\n", "agent and Envoy memory per pod (MiB)", plain.memoryPerPod(), meshed.memoryPerPod())
 }
 
-// newComparison deploys the same pods outside and inside the mesh. It returns the unmeshed path, the path
-// through two minimal Envoys and the meshed path, in that order.
-func newComparison(b *testing.B) (plain, meshed rig, paths []path) {
-	meshed = newRig(b, managed, strict)
-	plain = meshed.sibling("plain")
-	for _, r := range []rig{plain, meshed} {
-		r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "other", Node: serverNode}, app{Name: "client", Node: clientNode})
-	}
-	through := meshed.path()
+// comparison has the same pods outside the mesh and in a namespace with the declared HTTP mode.
+type comparison struct {
+	plain, meshed                     rig
+	minimalHTTP, minimalTCP, declared path
+}
+
+func newComparison(b *testing.B) (c comparison) {
+	c.meshed = newRig(b, managed, strict, declared)
+	c.plain = c.meshed.sibling("plain")
+	c.plain.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
+	c.minimalHTTP, c.minimalTCP = c.plain.floor()
+	c.declared = c.meshed.meshedPath("meshed, declared", c.meshed.identity("client"))
+	return c
+}
+
+// onDemand deploys the pods in a further namespace, where requests are carried as TCP.
+func (c comparison) onDemand() path {
+	return c.meshed.sibling("on-demand", managed, strict, onDemand).meshedPath("meshed, on demand", "")
+}
+
+// meshedPath deploys a client and a server, and waits until requests arrive with the identity.
+func (r rig) meshedPath(name, identity string) path {
+	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
+	p := r.path(name)
+	r.awaitCaller(p.dial, p.http, identity)
+	wait.Equal(r, "the deletion times of draining agents", "", func() string { // an upgrade leaves two Envoys on a node
+		return r.System("get", "pods", "--selector=app.kubernetes.io/component=agent", "--output=jsonpath={.items[*].metadata.deletionTimestamp}")
+	}, wait.Timeout(pods.Timeout))
 	for _, node := range []string{clientNode, serverNode} {
-		through.envoys = append(through.envoys, meshed.Process(release.Namespace, meshed.systemPod("agent", node), "envoy"))
+		p.envoys = append(p.envoys, r.Process(release.Namespace, r.systemPod("agent", node), "envoy"))
 	}
-	return plain, meshed, []path{plain.path(), plain.floor(), through}
+	return p
+}
+
+func printHeader(paths ...path) {
+	fmt.Printf("%-50s", "median (90th percentile)")
+	for _, p := range paths {
+		fmt.Printf(" %20s", p.name)
+	}
+	fmt.Println()
 }
 
 // compare measures the subjects in alternating rounds and prints one line.
 func compare[Subject rig | path](name string, measure func(Subject) []float64, subjects ...Subject) {
+	printRow(name, alternate(rounds, measure, subjects...))
+}
+
+// alternate measures the subjects in turn, n times. It returns the samples of each in the order of the rounds.
+func alternate[Subject rig | path](n int, measure func(Subject) []float64, subjects ...Subject) [][]float64 {
 	samples := make([][]float64, len(subjects))
-	for range rounds {
+	for range n {
 		for i, s := range subjects {
 			samples[i] = append(samples[i], measure(s)...)
 		}
 	}
+	return samples
+}
+
+func printRow(name string, samples [][]float64) {
 	fmt.Printf("%-50s", name)
 	for _, s := range samples {
 		fmt.Printf(" %20s", fmt.Sprintf("%.2f (%.2f)", quantile(s, 0.5), quantile(s, 0.9)))
@@ -73,8 +115,7 @@ func compare[Subject rig | path](name string, measure func(Subject) []float64, s
 }
 
 func quantile(samples []float64, q float64) float64 {
-	slices.Sort(samples)
-	return samples[int(q*float64(len(samples)-1))]
+	return slices.Sorted(slices.Values(samples))[int(q*float64(len(samples)-1))]
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
@@ -132,7 +173,7 @@ func (r rig) endpointChanges() (samples []float64) {
 		r.Fatal(err)
 	}
 	api := discoveryclient.NewForConfigOrDie(config).EndpointSlices(r.Namespace)
-	ips, names := []string{r.PodField("server", ".status.podIP"), r.PodField("other", ".status.podIP")}, []string{r.pod("server"), r.pod("other")}
+	ips, names := []string{r.podIP("server"), r.podIP("other")}, []string{r.pod("server"), r.pod("other")}
 	r.Apply(fmt.Sprintf(manualService, ips[0]))
 	dial, address := r.from("client"), r.ServiceAddress("manual", "80")
 	r.awaitServer(dial, address, names[0])

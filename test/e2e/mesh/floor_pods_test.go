@@ -14,7 +14,8 @@ import (
 )
 
 // The floor is the least that two Envoy hops with mutual TLS can do: one route, one endpoint and no filter
-// but the router. Its listeners use the application's ports plus floorOffset.
+// but the router or the TCP proxy. Its listeners use the application's ports plus floorOffset. Port 15081
+// carries the application's HTTP port as TCP.
 const floorOffset = 7000
 
 const floorConfig = `
@@ -37,6 +38,12 @@ static_resources:
       filters:
       - name: tcp
         typed_config: {"@type": type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy, stat_prefix: tcp, cluster: tcp}
+  - address: {socket_address: {address: 0.0.0.0, port_value: 15081}}
+    filter_chains:
+    - transport_socket: %[1]s
+      filters:
+      - name: tcp
+        typed_config: {"@type": type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy, stat_prefix: opaque, cluster: opaque}
   clusters:
   - name: http
     transport_socket: %[2]s
@@ -44,6 +51,9 @@ static_resources:
   - name: tcp
     transport_socket: %[2]s
     load_assignment: {cluster_name: tcp, endpoints: [{lb_endpoints: [{endpoint: {address: {socket_address: {address: %[3]s, port_value: %[5]d}}}}]}]}
+  - name: opaque
+    transport_socket: %[2]s
+    load_assignment: {cluster_name: opaque, endpoints: [{lb_endpoints: [{endpoint: {address: {socket_address: {address: %[3]s, port_value: %[6]d}}}}]}]}
 `
 
 const (
@@ -55,20 +65,24 @@ const (
 )
 
 // floor starts one Envoy in the network namespace of the client and one in that of the server, and returns
-// the path through them. The pods must not be in the mesh.
-func (r rig) floor() path {
+// the paths through them that carry requests as HTTP and as TCP. The pods must not be in the mesh.
+func (r rig) floor() (asHTTP, asTCP path) {
 	ca := keypair.Authority(r, "floor", nil)
 	leaf := keypair.New(r, &x509.Certificate{DNSNames: []string{"floor"}}, ca)
 	tls := func(kind string) string {
 		return fmt.Sprintf(floorTLS, kind, leaf.CertPEM(), leaf.KeyPEM(r), ca.CertPEM())
 	}
-	server := r.PodField("server", ".status.podIP")
-	p := path{dial: r.from("client"), http: "127.0.0.1:15080", tcp: "127.0.0.1:16090", envoys: []int{
-		r.envoyIn("server", fmt.Sprintf(floorConfig, tls("DownstreamTlsContext, require_client_certificate: true"), floorPlaintext, server, 8080, 9090)),
-		r.envoyIn("client", fmt.Sprintf(floorConfig, floorPlaintext, tls("UpstreamTlsContext"), server, 8080+floorOffset, 9090+floorOffset)),
+	server := r.podIP("server")
+	asHTTP = path{name: "minimal, HTTP", dial: r.from("client"), http: "127.0.0.1:15080", tcp: "127.0.0.1:16090", envoys: []int{
+		r.envoyIn("server", fmt.Sprintf(floorConfig, tls("DownstreamTlsContext, require_client_certificate: true"), floorPlaintext, server, 8080, 9090, 8080)),
+		r.envoyIn("client", fmt.Sprintf(floorConfig, floorPlaintext, tls("UpstreamTlsContext"), server, 8080+floorOffset, 9090+floorOffset, 15081)),
 	}}
-	r.awaitServer(p.dial, p.http, r.pod("server"))
-	return p
+	asTCP = asHTTP
+	asTCP.name, asTCP.http = "minimal, TCP", "127.0.0.1:15081"
+	for _, p := range []path{asHTTP, asTCP} {
+		r.awaitServer(p.dial, p.http, r.pod("server"))
+	}
+	return asHTTP, asTCP
 }
 
 // envoyIn runs Envoy in the network namespace of an application until the test ends, and returns its PID.

@@ -18,13 +18,14 @@ import (
 
 // path is one way for the client to reach the server.
 type path struct {
+	name      string
 	dial      traffic.Dial
 	http, tcp string // addresses
 	envoys    []int  // PIDs of the proxies on the way
 }
 
-func (r rig) path() path {
-	return path{dial: r.from("client"), http: r.ServiceAddress("server", "80"), tcp: r.ServiceAddress("server", "90")}
+func (r rig) path(name string) path {
+	return path{name: name, dial: r.from("client"), http: r.ServiceAddress("server", "80"), tcp: r.ServiceAddress("server", "90")}
 }
 
 // get sends one request and returns the name of the pod that responded.
@@ -45,14 +46,23 @@ func get(ctx context.Context, transport *http.Transport, address string) (string
 	return resp.Header.Get("echo-backend"), nil
 }
 
-// load runs clients with one connection each. Each sends a request whenever next returns true, and passes
-// its latency to done.
-func (r rig) load(p path, clients int, next func() bool, done func(time.Duration)) {
+// clients returns HTTP clients that keep one connection each until disconnect is called.
+func (p path) clients(n int) (clients []*http.Transport, disconnect func()) {
+	for range n {
+		clients = append(clients, &http.Transport{DialContext: p.dial})
+	}
+	return clients, func() {
+		for _, c := range clients {
+			c.CloseIdleConnections()
+		}
+	}
+}
+
+// load runs the clients. Each sends a request whenever next returns true, and passes its latency to done.
+func (r rig) load(p path, clients []*http.Transport, next func() bool, done func(time.Duration)) {
 	var all sync.WaitGroup
-	for range clients {
+	for _, transport := range clients {
 		all.Go(func() {
-			transport := &http.Transport{DialContext: p.dial}
-			defer transport.CloseIdleConnections()
 			for next() {
 				began := time.Now()
 				if _, err := get(r.Context(), transport, p.http); err != nil {
@@ -71,8 +81,10 @@ func (r rig) latencies(p path) (samples []float64) {
 	const requests = 3000
 	var sent atomic.Int64
 	var mu sync.Mutex
+	clients, disconnect := p.clients(4)
+	defer disconnect()
 	began := time.Now()
-	r.load(p, 4, func() bool {
+	r.load(p, clients, func() bool {
 		n := sent.Add(1)
 		<-time.After(time.Until(began.Add(time.Duration(n) * time.Millisecond)))
 		return n <= requests
@@ -84,21 +96,36 @@ func (r rig) latencies(p path) (samples []float64) {
 	return samples
 }
 
-const saturation = 2 * time.Second
+const (
+	connections = 32
+	saturation  = 2 * time.Second
+	warmUp      = 250 * time.Millisecond
+)
 
-// saturate returns the number of requests that 32 clients complete.
+// saturate returns the number of requests that new clients complete.
 func (r rig) saturate(p path) float64 {
+	clients, disconnect := p.clients(connections)
+	defer disconnect()
+	return r.loadFor(saturation, p, clients)
+}
+
+// loadFor returns the number of requests that the clients complete without pauses.
+func (r rig) loadFor(d time.Duration, p path, clients []*http.Transport) float64 {
 	var requests atomic.Int64
-	end := time.Now().Add(saturation)
-	r.load(p, 32, func() bool { return time.Now().Before(end) }, func(time.Duration) { requests.Add(1) })
+	end := time.Now().Add(d)
+	r.load(p, clients, func() bool { return time.Now().Before(end) }, func(time.Duration) { requests.Add(1) })
 	return float64(requests.Load())
 }
 
 func (r rig) requestRate(p path) []float64 { return []float64{r.saturate(p) / saturation.Seconds()} }
 
+// requestCost returns the Envoys' CPU time per keep-alive request in microseconds. It excludes the handshakes.
 func (r rig) requestCost(p path) []float64 {
+	clients, disconnect := p.clients(connections)
+	defer disconnect()
+	r.loadFor(warmUp, p, clients)
 	before := r.cpuTime(p.envoys)
-	requests := r.saturate(p)
+	requests := r.loadFor(saturation, p, clients)
 	return []float64{float64((r.cpuTime(p.envoys) - before).Microseconds()) / requests}
 }
 

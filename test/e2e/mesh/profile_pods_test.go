@@ -34,7 +34,8 @@ func BenchmarkProfile(b *testing.B) {
 	if _, err := exec.LookPath("perf"); err != nil {
 		b.Fatal("this benchmark needs perf (Debian: linux-perf): ", err)
 	}
-	r, _, paths := newComparison(b)
+	c := newComparison(b)
+	r, paths := c.plain, []path{c.minimalHTTP, c.declared}
 	for _, load := range []struct {
 		name string
 		run  func(path) (units float64)
@@ -44,7 +45,7 @@ func BenchmarkProfile(b *testing.B) {
 	} {
 		samples := []map[string][]float64{{}, {}}
 		for range 3 * rounds {
-			for i, p := range paths[1:] {
+			for i, p := range paths {
 				stop := r.startPerf(p.envoys)
 				units := load.run(p)
 				for part, spent := range stop() {
