@@ -44,7 +44,7 @@ var scenarios = []scenario{
 	{name: "both controllers' pods are deleted", settings: longSVIDs, fault: (*rig).deleteControllers},
 	{name: "a proxy's pod is deleted", settings: longSVIDs, disconnects: 2, fault: (*rig).deleteProxy},
 	{name: "the trust bundle is deleted and then corrupted", settings: longSVIDs, disconnects: 2, fault: (*rig).corruptTrustBundle},
-	{name: "a noisy neighbor creates 20,000 Service ports", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).createPorts},
+	{name: "a noisy neighbor creates 20000 Service ports", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).createPorts},
 	{name: "a noisy neighbor stalls downloads", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).stallDownloads},
 	{name: "a noisy neighbor opens connections beyond the node's limit", settings: longSVIDs, prepare: (*rig).createNoisyTenant, fault: (*rig).openConnections},
 	{name: "etcd is killed", settings: longSVIDs, fault: (*rig).killEtcd},
