@@ -69,7 +69,7 @@ func TestOnlyTheHeaviestLoseConnections(t *testing.T) {
 		"receive buffers count for the stalled connections": {
 			defaults, 100 * mib, slices.Concat(calledBy("10.0.0.1", stalled(neighbor, 130)), unread, otherCaller), memory, []string{"neighbor stalled from 10.0.0.1"},
 		},
-		"nobody pays for the buffers of closed connections": {defaults, 100 * mib, slices.Concat(unread, otherCaller), memory, nil},
+		"nobody pays for the buffers of closed connections":        {defaults, 100 * mib, slices.Concat(unread, otherCaller), memory, nil},
 		"light pods do not pay for an overload with another cause": {defaults, 750 * mib, stalled(neighbor, 40), memory, nil},
 		"the connection limit is available in full":                {Limits{Connections: 1000}, 0, idle(noisy, 1000), memory, nil},
 		"one connection more":                                      {Limits{Connections: 1000}, 0, slices.Concat(idle(noisy, 901), idle(neighbor, 100)), connections, []string{"noisy idle"}},
