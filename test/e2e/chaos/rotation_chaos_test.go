@@ -131,7 +131,7 @@ func (r *rig) rotateAndKill() {
 			for i, c := range replicas {
 				if c.pod == leader.pod {
 					replicas[i].pid = 0 // the other replica could finish the rotation during a wait for the restart
-				} else if c.pid != 0 {
+				} else if _, down := r.metric(r.Context(), c.address, leaderMetric); c.pid != 0 || down == nil {
 					r.waitForMetricAbove(c.address, inStep, 0)
 				}
 			}
