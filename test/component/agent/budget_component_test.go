@@ -44,7 +44,7 @@ func TestNoisyPodLosesOnlyItsOwnConnections(t *testing.T) {
 			f.Connections(ctx, flood.Empty, func() bool { return f.Opened() >= connectionLimit })
 		}},
 		{"stalled TCP streams", addressOf(r.web, probePort), "MeshMemoryExceeded", func(ctx context.Context, f *flood.Client) {
-			// The kernel takes most of the data, so only this many streams also fill Envoy's heap.
+			// This many streams would fill Envoy's heap, even on a kernel that buffers little of their data.
 			sent := twiceTheLimit()
 			f.Connections(ctx, flood.Endless, func() bool { return sent() && f.Opened() >= 230 })
 		}},
