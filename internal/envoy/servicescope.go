@@ -69,7 +69,7 @@ func (s ServiceScope) routes() ([]*routev3.Route, error) {
 		}
 		return list, nil
 	}
-	return append(list, hcm.DefaultRoute(s.Cluster)), nil
+	return append(list, hcm.DefaultRoute(s.Cluster), hcm.TunnelRoute(s.Cluster)), nil
 }
 
 // callerRoutes encodes the routes of some callers, followed by their 404. The condition on the namespace is
@@ -89,6 +89,9 @@ func (s ServiceScope) callerRoutes(callers CallerRoutes) ([]*routev3.Route, erro
 		for _, m := range encoded {
 			for _, mirror := range m.GetRoute().GetRequestMirrorPolicies() {
 				hcm.RelayMirror(mirror, r.GRPC)
+			}
+			if r.Retry != nil && m.GetRoute() != nil {
+				hcm.RetryAllMarked(m)
 			}
 		}
 		list = append(list, encoded...)

@@ -49,3 +49,8 @@ func RetryMarked(p *wire.Packer, options *upstreamv3.HttpProtocolOptions) {
 		HeaderMatchSpecifier: &routev3.HeaderMatcher_StringMatch{StringMatch: wire.String(mesh.RetriableUnsent+"/.*|"+mesh.RetriableDropped+"/1", true)},
 	}}
 }
+
+// RetryAllMarked lifts the limit of [RetryMarked] on a route whose own number of attempts applies.
+func RetryAllMarked(m *routev3.Route) {
+	m.RequestHeadersToAdd = append(m.RequestHeadersToAdd, set("x-envoy-retriable-header-names", mesh.RetriableHeader, overwrite).GetAppend())
+}

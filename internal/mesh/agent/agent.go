@@ -42,7 +42,7 @@ import (
 // Paths of the inspection API that only the agent serves.
 const (
 	PodsPath         = "/v1/pods"         // []reconcile.Pod
-	DestinationsPath = "/v1/destinations" // reconcile.Destinations
+	DestinationsPath = "/v1/destinations" // mesh.Sets
 	RecordsPath      = "/v1/records"      // []inspect.Resource, of the three discovery scopes
 )
 

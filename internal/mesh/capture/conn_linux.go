@@ -27,9 +27,10 @@ const (
 // conn is a lasting connection. Closing a netfilter socket after a deletion waits for the kernel to
 // release the deleted objects, which is too slow to do for every change.
 type conn struct {
-	nft    *nftables.Conn
-	socket *netlink.Conn
-	queued int // set elements in the current transaction
+	nft       *nftables.Conn
+	socket    *netlink.Conn
+	namespace netns.Namespace
+	queued    int // set elements in the current transaction
 	// pending means that the current transaction is not empty.
 	pending bool
 	// generation is the ruleset's generation at the last read, plus the transactions committed since.
@@ -37,7 +38,7 @@ type conn struct {
 }
 
 func dial(namespace netns.Namespace) (*conn, error) {
-	c := &conn{}
+	c := &conn{namespace: namespace}
 	err := namespace.Do(func() (err error) {
 		c.nft, err = nftables.New(nftables.AsLasting(), nftables.WithSockOptions(func(socket *netlink.Conn) error {
 			c.socket = socket
@@ -67,9 +68,9 @@ func (c *conn) withDeadline(f func(*conn) error) error {
 	return err
 }
 
-// find returns the table, or nil if it does not exist.
-func (c *conn) find() (*nftables.Table, error) {
-	t, err := c.nft.ListTableOfFamily(table().Name, table().Family)
+// find returns a table, or nil if it does not exist.
+func (c *conn) find(table *nftables.Table) (*nftables.Table, error) {
+	t, err := c.nft.ListTableOfFamily(table.Name, table.Family)
 	if errors.Is(err, unix.ENOENT) {
 		return nil, nil
 	}
@@ -77,12 +78,15 @@ func (c *conn) find() (*nftables.Table, error) {
 }
 
 func (c *conn) delete() error {
-	t, err := c.find()
-	if t == nil {
+	t, err := c.find(table())
+	if t != nil {
+		c.nft.DelTable(t)
+		err = c.nft.Flush()
+	}
+	if err != nil {
 		return err
 	}
-	c.nft.DelTable(t)
-	return c.nft.Flush()
+	return c.deleteReturnPath()
 }
 
 // readGeneration returns a counter that each nftables transaction in the namespace increments.
@@ -116,7 +120,7 @@ func (c *conn) read() (_ state, err error) {
 	if c.generation, err = c.readGeneration(); err != nil {
 		return state{}, err
 	}
-	t, err := c.find()
+	t, err := c.find(table())
 	if t == nil {
 		return state{}, err
 	}
@@ -137,9 +141,12 @@ func (c *conn) readSets(s *state) error {
 	}
 	for id := range setCount {
 		want := id.set()
-		if !slices.ContainsFunc(found, func(have *nftables.Set) bool {
-			return have.Name == want.Name && have.KeyType.Bytes == want.KeyType.Bytes && !have.Interval && !have.IsMap && !have.Constant
-		}) {
+		i := slices.IndexFunc(found, func(have *nftables.Set) bool { return have.Name == want.Name })
+		if i < 0 {
+			s.missing = append(s.missing, id)
+			continue
+		}
+		if have := found[i]; have.KeyType.Bytes != want.KeyType.Bytes || have.Interval || have.IsMap || have.Constant {
 			s.intact = false
 			continue
 		}
@@ -156,20 +163,16 @@ func (c *conn) readSets(s *state) error {
 }
 
 func (c *conn) readChains(s *state) error {
-	found, err := c.nft.ListChainsOfTableFamily(table().Family)
+	found, err := c.chainsOf(table())
 	if err != nil {
 		return err
 	}
-	found = slices.DeleteFunc(found, func(have *nftables.Chain) bool { return have.Table.Name != table().Name })
 	comments := map[string][]string{}
 	for _, have := range found {
-		rules, err := c.nft.GetRules(table(), have)
-		if err != nil {
+		if comments[have.Name], err = c.comments(have); err != nil {
 			return err
 		}
-		for _, r := range rules {
-			comment, _ := userdata.GetString(r.UserData, userdata.TypeComment)
-			comments[have.Name] = append(comments[have.Name], comment)
+		for _, comment := range comments[have.Name] {
 			s.note(comment)
 		}
 	}
@@ -177,9 +180,28 @@ func (c *conn) readChains(s *state) error {
 	s.intact, s.hasRules = s.intact && len(found) == len(wanted), true
 	for _, want := range wanted {
 		s.intact = s.intact && slices.ContainsFunc(found, want.isDefinedAs)
-		s.hasRules = s.hasRules && slices.EqualFunc(comments[want.Name], want.rules, func(comment string, r rule) bool { return comment == r.comment })
+		s.hasRules = s.hasRules && want.hasComments(comments[want.Name])
 	}
 	return nil
+}
+
+func (c *conn) chainsOf(t *nftables.Table) ([]*nftables.Chain, error) {
+	found, err := c.nft.ListChainsOfTableFamily(t.Family)
+	return slices.DeleteFunc(found, func(have *nftables.Chain) bool { return have.Table.Name != t.Name }), err
+}
+
+// comments returns the comments of a chain's rules.
+func (c *conn) comments(ch *nftables.Chain) (comments []string, err error) {
+	rules, err := c.nft.GetRules(ch.Table, ch)
+	for _, r := range rules {
+		comment, _ := userdata.GetString(r.UserData, userdata.TypeComment)
+		comments = append(comments, comment)
+	}
+	return comments, err
+}
+
+func (ch chain) hasComments(comments []string) bool {
+	return slices.EqualFunc(comments, ch.rules, func(comment string, r rule) bool { return comment == r.comment })
 }
 
 func (ch chain) isDefinedAs(have *nftables.Chain) bool {
@@ -196,6 +218,12 @@ func (c *conn) write(have state, want content) error {
 		}
 		have = state{content: content{mode: want.mode}, hasRules: true}
 	}
+	for _, id := range have.missing {
+		if err := c.nft.AddSet(id.set(), nil); err != nil {
+			return err
+		}
+		c.pending = true
+	}
 	var removed [setCount][]key
 	// The sets of strict mode come first, so that they are in the transaction that creates a strict table.
 	for id := range setCount {
@@ -207,7 +235,7 @@ func (c *conn) write(have state, want content) error {
 	}
 	if !have.hasRules || have.mode != want.mode {
 		c.nft.FlushTable(table()) // deletes only the rules
-		c.addRules(want.mode)
+		c.addRules(chains(want.mode)...)
 	}
 	// A packet can see one set before a commit and the next set after it. It would miss an element
 	// that moves between them in a single transaction.
@@ -237,16 +265,16 @@ func (c *conn) recreate(exists bool, m mode) error {
 	for _, ch := range chains(m) {
 		c.nft.AddChain(ch.Chain)
 	}
-	c.addRules(m)
+	c.addRules(chains(m)...)
 	return nil
 }
 
-func (c *conn) addRules(m mode) {
+func (c *conn) addRules(all ...chain) {
 	c.pending = true
-	for _, ch := range chains(m) {
+	for _, ch := range all {
 		for _, r := range ch.rules {
 			comment := userdata.AppendString(nil, userdata.TypeComment, r.comment)
-			c.nft.AddRule(&nftables.Rule{Table: table(), Chain: ch.Chain, Exprs: r.exprs, UserData: comment})
+			c.nft.AddRule(&nftables.Rule{Table: ch.Table, Chain: ch.Chain, Exprs: r.exprs, UserData: comment})
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package capture
 
 import (
-	"encoding/binary"
 	"net/netip"
 	"slices"
 
@@ -38,6 +37,22 @@ func (id setID) set() *nftables.Set {
 		s.Name, s.KeyType = "pods", nftables.TypeIPAddr
 	case setPods6:
 		s.Name, s.KeyType = "pods6", nftables.TypeIP6Addr
+	case setRefused4:
+		s.Name, s.KeyType = "refused_services", service4
+	case setRefused6:
+		s.Name, s.KeyType = "refused_services6", service6
+	case setBalancers4:
+		s.Name, s.KeyType = "load_balancers", service4
+	case setBalancers6:
+		s.Name, s.KeyType = "load_balancers6", service6
+	case setNodePorts4:
+		s.Name, s.KeyType = "node_ports", nftables.TypeInetService
+	case setNodePorts6:
+		s.Name, s.KeyType = "node_ports6", nftables.TypeInetService
+	case setNodes4:
+		s.Name, s.KeyType = "nodes", nftables.TypeIPAddr
+	case setNodes6:
+		s.Name, s.KeyType = "nodes6", nftables.TypeIP6Addr
 	case setMTLSPorts6:
 		s.Name, s.KeyType = "mtls_ports6", nftables.TypeInetService
 	case setProbePorts:
@@ -82,15 +97,22 @@ func outboundRules(slot mesh.Slot) []rule {
 	ipv4SYN, ipv6SYN := slices.Concat(family(unix.NFPROTO_IPV4), syn()), slices.Concat(family(unix.NFPROTO_IPV6), syn())
 	service4 := []expr.Any{ipv4Destination(), destinationPort(secondWord)}
 	service6 := []expr.Any{ipv6Destination(), destinationPort(fifthWord)}
+	port := destinationPort(firstWord)
 	return []rule{
 		newRule("from Envoy", meta(expr.MetaKeyMARK, native32(mesh.SocketMark)), accept()),
 		newRule("to the pod itself", meta(expr.MetaKeyOIF, native32(loopbackIndex)), accept()),
+		newRule("to Services without endpoints", ipv4SYN, in(setRefused4, service4...), reset()),
 		newRule("to HTTP Services", ipv4SYN, in(setHTTP4, service4...), redirect(slot.Port(mesh.HTTPPort))),
 		newRule("to TCP Services", ipv4SYN, in(setTCP4, service4...), redirect(slot.Port(mesh.TCPPort))),
 		newRule("to enrolled pods", ipv4SYN, in(setPods4, ipv4Destination()), redirect(slot.Port(mesh.PodPort))),
+		newRule("to load balancers", ipv4SYN, in(setBalancers4, service4...), redirect(slot.Port(mesh.TCPPort))),
+		newRule("to node ports", ipv4SYN, in(setNodePorts4, port), in(setNodes4, ipv4Destination()), redirect(slot.Port(mesh.NodePort))),
+		newRule("to Services without endpoints over IPv6", ipv6SYN, in(setRefused6, service6...), reset()),
 		newRule("to HTTP Services over IPv6", ipv6SYN, in(setHTTP6, service6...), redirect(slot.Port(mesh.HTTPPort))),
 		newRule("to TCP Services over IPv6", ipv6SYN, in(setTCP6, service6...), redirect(slot.Port(mesh.TCPPort))),
 		newRule("to enrolled pods over IPv6", ipv6SYN, in(setPods6, ipv6Destination()), redirect(slot.Port(mesh.PodPort))),
+		newRule("to load balancers over IPv6", ipv6SYN, in(setBalancers6, service6...), redirect(slot.Port(mesh.TCPPort))),
+		newRule("to node ports over IPv6", ipv6SYN, in(setNodePorts6, port), in(setNodes6, ipv6Destination()), redirect(slot.Port(mesh.NodePort))),
 	}
 }
 
@@ -102,7 +124,7 @@ func inboundRules(m mode) []rule {
 	rules := []rule{newRule("open connections", notSYN(), accept())}
 	// The original destination of a direct connection is the listener itself.
 	for slot := range mesh.Slots {
-		direct := slices.Concat(syn(), portRange(slot.Port(mesh.HTTPPort), slot.Port(mesh.PodPort)), notRedirected(), reset())
+		direct := slices.Concat(syn(), portRange(slot.Port(mesh.HTTPPort), slot.Port(mesh.NodePort)), notRedirected(), reset())
 		rules = append(rules,
 			newRule("direct to Envoy", ipv4, is(ipv4Destination(), []byte{127, 0, 0, 1}), direct),
 			newRule("direct to Envoy over IPv6", ipv6, is(ipv6Destination(), netip.IPv6Loopback().AsSlice()), direct),
@@ -121,80 +143,4 @@ func inboundRules(m mode) []rule {
 		newRule("IPv6 probes", ipv6, probePort, in(setProbeSources6, networkHeader(8, 16)), accept()),
 		newRule(strictComment, syn(), reset()),
 	)
-}
-
-const (
-	loopbackIndex = 1 // in every namespace
-
-	// A concatenated key occupies consecutive 32-bit registers.
-	firstWord  = unix.NFT_REG_1 // starts at NFT_REG32_00
-	secondWord = unix.NFT_REG32_01
-	fifthWord  = unix.NFT_REG32_04
-
-	flagSYN, flagACK = 0x02, 0x10
-	statusDNAT       = 1 << 5 // IPS_DST_NAT
-)
-
-func native32(v uint32) []byte { return binary.NativeEndian.AppendUint32(nil, v) }
-func big16(v uint16) []byte    { return binary.BigEndian.AppendUint16(nil, v) }
-
-func networkHeader(offset, length uint32) expr.Any {
-	return &expr.Payload{DestRegister: firstWord, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: length}
-}
-
-func ipv4Destination() expr.Any { return networkHeader(16, 4) }
-func ipv6Destination() expr.Any { return networkHeader(24, 16) }
-
-func destinationPort(register uint32) expr.Any {
-	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2}
-}
-
-func is(load expr.Any, value []byte) []expr.Any {
-	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: firstWord, Data: value}}
-}
-
-func masked(mask []byte) expr.Any {
-	return &expr.Bitwise{SourceRegister: firstWord, DestRegister: firstWord, Len: uint32(len(mask)), Mask: mask, Xor: make([]byte, len(mask))}
-}
-
-func maskedIs(load expr.Any, mask, value []byte) []expr.Any {
-	return append([]expr.Any{load}, is(masked(mask), value)...)
-}
-
-func in(id setID, loads ...expr.Any) []expr.Any {
-	s := id.set()
-	return append(slices.Clone(loads), &expr.Lookup{SourceRegister: firstWord, SetName: s.Name, SetID: s.ID})
-}
-
-func meta(key expr.MetaKey, value []byte) []expr.Any {
-	return is(&expr.Meta{Key: key, Register: firstWord}, value)
-}
-
-func family(protocol byte) []expr.Any { return meta(expr.MetaKeyNFPROTO, []byte{protocol}) }
-func tcp() []expr.Any                 { return meta(expr.MetaKeyL4PROTO, []byte{unix.IPPROTO_TCP}) }
-
-// syn matches the first packet of a TCP connection.
-func syn() []expr.Any { return compareToSYN(expr.CmpOpEq) }
-
-// notSYN matches every other TCP packet.
-func notSYN() []expr.Any { return compareToSYN(expr.CmpOpNeq) }
-
-func compareToSYN(op expr.CmpOp) []expr.Any {
-	flags := &expr.Payload{DestRegister: firstWord, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1}
-	return append(tcp(), flags, masked([]byte{flagSYN | flagACK}), &expr.Cmp{Op: op, Register: firstWord, Data: []byte{flagSYN}})
-}
-
-func portRange(from, to uint16) []expr.Any {
-	return []expr.Any{destinationPort(firstWord), &expr.Range{Op: expr.CmpOpEq, Register: firstWord, FromData: big16(from), ToData: big16(to)}}
-}
-
-func notRedirected() []expr.Any {
-	return maskedIs(&expr.Ct{Key: expr.CtKeySTATUS, Register: firstWord}, native32(statusDNAT), native32(0))
-}
-
-func accept() []expr.Any { return []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}} }
-func reset() []expr.Any  { return []expr.Any{&expr.Reject{Type: unix.NFT_REJECT_TCP_RST}} }
-
-func redirect(port uint16) []expr.Any {
-	return []expr.Any{&expr.Immediate{Register: firstWord, Data: big16(port)}, &expr.Redir{RegisterProtoMin: firstWord}}
 }

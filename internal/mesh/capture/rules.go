@@ -1,13 +1,12 @@
 // Package capture manages the nftables table "inet aether" in one pod's network namespace. The table
 // redirects new connections to mesh destinations to Envoy's loopback listeners, and in strict mode
-// resets new plaintext connections to the pod. No change affects an open connection, except Delete.
+// resets new plaintext connections to the pod. With the table comes the return path, which brings the
+// application's replies back to Envoy. No change affects an open connection, except Delete.
 //
 // It needs Linux, CAP_SYS_ADMIN and CAP_NET_ADMIN.
 package capture
 
 import (
-	"bytes"
-	"encoding/binary"
 	"net/netip"
 	"slices"
 
@@ -18,6 +17,8 @@ import (
 // connections working.
 type Rules struct {
 	Destinations Destinations
+	// Observed captures the Observed destinations as HTTP.
+	Observed bool
 	// Strict resets new inbound TCP connections, except those to Envoy on mesh.InboundPort, those from
 	// the pod itself, and those from ProbeSources to ProbePorts.
 	Strict bool
@@ -33,30 +34,50 @@ type Rules struct {
 
 // Destinations are the addresses to capture. The value is immutable, so build it once and share it
 // between all tables. The zero value is empty.
-type Destinations struct{ http4, http6, tcp4, tcp6, pods4, pods6 []key }
+type Destinations struct {
+	sets                 [setCount][]key
+	observed4, observed6 []key // the HTTP sets of observed pods
+}
 
-// NewDestinations returns the destinations for the listeners on mesh.HTTPPort, mesh.TCPPort and
-// mesh.PodPort. If an address is in several lists, the first applies.
-func NewDestinations(http, tcp []netip.AddrPort, pods []netip.Addr) Destinations {
-	return Destinations{
-		http4: keys(http, service4Key), tcp4: keys(tcp, service4Key), pods4: keys(pods, ipv4Key),
-		http6: keys(http, service6Key), tcp6: keys(tcp, service6Key), pods6: keys(pods, ipv6Key),
+// NewDestinations encodes the destinations.
+func NewDestinations(s mesh.Sets) Destinations {
+	d := Destinations{sets: [setCount][]key{
+		setRefused4: keys(s.Refused, service4Key), setRefused6: keys(s.Refused, service6Key),
+		setHTTP4: keys(s.HTTP, service4Key), setHTTP6: keys(s.HTTP, service6Key),
+		setTCP4: keys(s.TCP, service4Key), setTCP6: keys(s.TCP, service6Key),
+		setPods4: keys(s.Pods, ipv4Key), setPods6: keys(s.Pods, ipv6Key),
+		setBalancers4: keys(s.LoadBalancers, service4Key), setBalancers6: keys(s.LoadBalancers, service6Key),
+		setNodePorts4: keys(s.NodePorts, port4Key), setNodePorts6: keys(s.NodePorts, port6Key),
+	}}
+	if len(s.NodePorts) > 0 {
+		d.sets[setNodes4], d.sets[setNodes6] = keys(s.Nodes, ipv4Key), keys(s.Nodes, ipv6Key)
 	}
+	d.observed4, d.observed6 = d.sets[setHTTP4], d.sets[setHTTP6]
+	if len(s.Observed) > 0 {
+		http := slices.Concat(s.HTTP, s.Observed)
+		d.observed4, d.observed6 = keys(http, service4Key), keys(http, service6Key)
+	}
+	return d
 }
 
-// HTTP returns the HTTP Service ports, sorted.
-func (d Destinations) HTTP() []netip.AddrPort {
-	return append(values(d.http4, key.service4), values(d.http6, key.service6)...)
-}
-
-// TCP returns the other Service ports, sorted.
-func (d Destinations) TCP() []netip.AddrPort {
-	return append(values(d.tcp4, key.service4), values(d.tcp6, key.service6)...)
-}
-
-// Pods returns the pod addresses, sorted.
-func (d Destinations) Pods() []netip.Addr {
-	return append(values(d.pods4, key.ipv4), values(d.pods6, key.ipv6)...)
+// Sets decodes the destinations. Each list is sorted.
+func (d Destinations) Sets() mesh.Sets {
+	services := func(ipv4, ipv6 []key) []netip.AddrPort {
+		return append(values(ipv4, key.service4), values(ipv6, key.service6)...)
+	}
+	addresses := func(ipv4, ipv6 []key) []netip.Addr { return append(values(ipv4, key.ipv4), values(ipv6, key.ipv6)...) }
+	observed4, _ := difference(d.sets[setHTTP4], d.observed4)
+	observed6, _ := difference(d.sets[setHTTP6], d.observed6)
+	return mesh.Sets{
+		Refused:       services(d.sets[setRefused4], d.sets[setRefused6]),
+		HTTP:          services(d.sets[setHTTP4], d.sets[setHTTP6]),
+		Observed:      services(observed4, observed6),
+		TCP:           services(d.sets[setTCP4], d.sets[setTCP6]),
+		Pods:          addresses(d.sets[setPods4], d.sets[setPods6]),
+		LoadBalancers: services(d.sets[setBalancers4], d.sets[setBalancers6]),
+		NodePorts:     append(values(d.sets[setNodePorts4], key.port4), values(d.sets[setNodePorts6], key.port6)...),
+		Nodes:         addresses(d.sets[setNodes4], d.sets[setNodes6]),
+	}
 }
 
 // setID identifies one of the table's sets.
@@ -73,6 +94,14 @@ const (
 	setTCP6
 	setPods4
 	setPods6
+	setRefused4
+	setRefused6
+	setBalancers4
+	setBalancers6
+	setNodePorts4
+	setNodePorts6
+	setNodes4
+	setNodes6
 	setCount
 )
 
@@ -89,30 +118,21 @@ type mode struct {
 }
 
 func (r Rules) content() content {
-	var mtlsPorts6 []uint16
-	if r.IPv6 {
-		mtlsPorts6 = []uint16{mesh.InboundPort}
+	c := content{mode: mode{strict: r.Strict, slot: r.Slot}, sets: r.Destinations.sets}
+	if r.Observed {
+		c.sets[setHTTP4], c.sets[setHTTP6] = r.Destinations.observed4, r.Destinations.observed6
 	}
-	return content{mode: mode{strict: r.Strict, slot: r.Slot}, sets: [setCount][]key{
-		setHTTP4:         r.Destinations.http4,
-		setHTTP6:         r.Destinations.http6,
-		setTCP4:          r.Destinations.tcp4,
-		setTCP6:          r.Destinations.tcp6,
-		setPods4:         r.Destinations.pods4,
-		setPods6:         r.Destinations.pods6,
-		setMTLSPorts6:    keys(mtlsPorts6, portKey),
-		setProbePorts:    keys(r.ProbePorts, portKey),
-		setProbeSources4: keys(r.ProbeSources, ipv4Key),
-		setProbeSources6: keys(r.ProbeSources, ipv6Key),
-	}}
+	if c.sets[setMTLSPorts6] = nil; r.IPv6 {
+		c.sets[setMTLSPorts6] = keys([]uint16{mesh.InboundPort}, portKey)
+	}
+	c.sets[setProbePorts] = keys(r.ProbePorts, portKey)
+	c.sets[setProbeSources4], c.sets[setProbeSources6] = keys(r.ProbeSources, ipv4Key), keys(r.ProbeSources, ipv6Key)
+	return c
 }
 
 func (c content) rules() Rules {
 	return Rules{
-		Destinations: Destinations{
-			http4: c.sets[setHTTP4], tcp4: c.sets[setTCP4], pods4: c.sets[setPods4],
-			http6: c.sets[setHTTP6], tcp6: c.sets[setTCP6], pods6: c.sets[setPods6],
-		},
+		Destinations: Destinations{sets: c.sets, observed4: c.sets[setHTTP4], observed6: c.sets[setHTTP6]},
 		IPv6:         len(c.sets[setMTLSPorts6]) > 0,
 		Strict:       c.strict,
 		Slot:         c.slot,
@@ -123,86 +143,4 @@ func (c content) rules() Rules {
 
 func (c content) equal(other content) bool {
 	return c.mode == other.mode && slices.EqualFunc(c.sets[:], other.sets[:], slices.Equal)
-}
-
-// key is a set element in network byte order, padded with zeros. The longest is an IPv6 address and a port,
-// which takes a whole 32-bit word.
-type key [20]byte
-
-func ipv4Key(a netip.Addr) (k key, ok bool) {
-	if a = a.Unmap(); !a.Is4() {
-		return k, false
-	}
-	copy(k[:], a.AsSlice())
-	return k, true
-}
-
-func ipv6Key(a netip.Addr) (k key, ok bool) {
-	*(*[16]byte)(k[:]) = a.As16()
-	return k, a.Unmap().Is6()
-}
-
-func service4Key(a netip.AddrPort) (key, bool) {
-	k, ok := ipv4Key(a.Addr())
-	binary.BigEndian.PutUint16(k[4:], a.Port())
-	return k, ok
-}
-
-func service6Key(a netip.AddrPort) (key, bool) {
-	k, ok := ipv6Key(a.Addr())
-	binary.BigEndian.PutUint16(k[16:], a.Port())
-	return k, ok
-}
-
-func portKey(port uint16) (k key, ok bool) {
-	binary.BigEndian.PutUint16(k[:], port)
-	return k, true
-}
-
-func (k key) ipv4() netip.Addr { return netip.AddrFrom4([4]byte(k[:])) }
-func (k key) ipv6() netip.Addr { return netip.AddrFrom16([16]byte(k[:])) }
-func (k key) port() uint16     { return binary.BigEndian.Uint16(k[:]) }
-
-func (k key) service4() netip.AddrPort {
-	return netip.AddrPortFrom(k.ipv4(), binary.BigEndian.Uint16(k[4:]))
-}
-
-func (k key) service6() netip.AddrPort {
-	return netip.AddrPortFrom(k.ipv6(), binary.BigEndian.Uint16(k[16:]))
-}
-
-func (k key) compare(other key) int { return bytes.Compare(k[:], other[:]) }
-
-// keys encodes the values that encode accepts, sorted and without duplicates.
-func keys[T any](all []T, encode func(T) (key, bool)) []key {
-	encoded := make([]key, 0, len(all))
-	for _, v := range all {
-		if k, ok := encode(v); ok {
-			encoded = append(encoded, k)
-		}
-	}
-	slices.SortFunc(encoded, key.compare)
-	return slices.Compact(encoded)
-}
-
-func values[T any](all []key, decode func(key) T) (decoded []T) {
-	for _, k := range all {
-		decoded = append(decoded, decode(k))
-	}
-	return decoded
-}
-
-// difference compares two sorted sets.
-func difference(have, want []key) (added, removed []key) {
-	for len(have) > 0 && len(want) > 0 {
-		switch {
-		case have[0] == want[0]:
-			have, want = have[1:], want[1:]
-		case have[0].compare(want[0]) < 0:
-			removed, have = append(removed, have[0]), have[1:]
-		default:
-			added, want = append(added, want[0]), want[1:]
-		}
-	}
-	return append(added, want...), append(removed, have...)
 }

@@ -13,7 +13,7 @@ func TestTheSlotSelectsTheEnvoyForNewConnections(t *testing.T) {
 	const next mesh.Slot = 2
 	go serve(p.Listen(t, loopback(next.Port(mesh.HTTPPort)).String()), "next-http")
 	go serve(p.Listen(t, fmt.Sprint(":", next.Port(mesh.InboundPort))), "next-inbound")
-	rules := Rules{Destinations: NewDestinations(service, nil, nil), Strict: true}
+	rules := Rules{Destinations: destinations(service, nil, nil), Strict: true}
 	must.NoError(t, p.table.Apply(rules))
 	outbound, inbound := p.client().expect(t, service[0], "http"), peer.client().expect(t, p.port(mesh.InboundPort), "inbound")
 

@@ -24,6 +24,7 @@ type Table struct {
 	applied   *content // the kernel's state; nil if unknown
 	// confirmed means that applied was read back, and that the connection has not read since.
 	confirmed bool
+	reuseErr  error
 }
 
 // state is the result of reading a table from the kernel.
@@ -35,10 +36,12 @@ type state struct {
 	intact bool
 	// hasRules means that the chains have exactly the rules for content.mode.
 	hasRules bool
+	// missing lists the sets to add, as in the table of an earlier release.
+	missing []setID
 }
 
 func (s state) matches(want content) bool {
-	return s.intact && s.hasRules && s.equal(want)
+	return s.intact && s.hasRules && len(s.missing) == 0 && s.equal(want)
 }
 
 // New returns the table of a namespace. It does no I/O.
@@ -74,6 +77,9 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 	want := r.content()
 	if t.applied != nil && t.confirmed && t.undisturbed() {
 		differed = !t.applied.equal(want)
+		if err := t.use("route", func(c *conn) error { return c.addReturnRoutes(r.IPv6) }); err != nil {
+			return differed, err
+		}
 		return differed, t.Apply(r)
 	}
 	repairs <- struct{}{}
@@ -83,7 +89,12 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 		if err != nil {
 			return err
 		}
-		differed = !have.matches(want)
+		// The return path comes first, because the rules may switch to an Envoy that needs it.
+		hadReturn, err := t.repairReturnPath(c, r.IPv6)
+		if err != nil {
+			return err
+		}
+		differed = !have.matches(want) || !hadReturn
 		// Rules are compared by their comments. Another version may have written different
 		// expressions under the same comments, so adoption replaces the rules.
 		have.hasRules = have.hasRules && t.applied != nil
@@ -94,6 +105,23 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 	}
 	return differed, err
 }
+
+// repairReturnPath reports whether the chain of the return path was correct.
+func (t *Table) repairReturnPath(c *conn, ipv6 bool) (had bool, err error) {
+	if had, err = c.hasReturnChain(); err == nil && (!had || t.applied == nil) {
+		err = c.writeReturnChain()
+	}
+	if err != nil {
+		return had, err
+	}
+	if !had {
+		t.reuseErr = c.enablePortReuse()
+	}
+	return had, c.addReturnRoutes(ipv6)
+}
+
+// PortReuseError returns why the sysctl tcp_tw_reuse could not be set. The pod works without it.
+func (t *Table) PortReuseError() error { return t.reuseErr }
 
 func (t *Table) undisturbed() (yes bool) {
 	return t.use("check", func(c *conn) (err error) {
@@ -129,7 +157,7 @@ func (t *Table) read() (have state, err error) {
 	return have, err
 }
 
-// Delete deletes the table if it exists. Redirected connections that are still open then hang, so
+// Delete deletes the table and the return path, if they exist. Redirected connections that are still open then hang, so
 // apply the zero Rules and wait for them first.
 func (t *Table) Delete() error {
 	t.applied = nil

@@ -22,6 +22,10 @@ import (
 
 func ports(all ...netip.AddrPort) []netip.AddrPort { return all }
 
+func destinations(http, tcp []netip.AddrPort, pods []netip.Addr) Destinations {
+	return NewDestinations(mesh.Sets{HTTP: http, TCP: tcp, Pods: pods})
+}
+
 // services returns n distinct addresses that no test connects to.
 func services(n int, port uint16) (all []netip.AddrPort) {
 	for i := range n {
@@ -32,7 +36,7 @@ func services(n int, port uint16) (all []netip.AddrPort) {
 
 func TestSetsChooseTheListener(t *testing.T) {
 	p, peer, outside := newPod(t), newPod(t), newPod(t)
-	must.NoError(t, p.table.Apply(Rules{Destinations: NewDestinations(
+	must.NoError(t, p.table.Apply(Rules{Destinations: destinations(
 		ports(peer.port(80)), ports(peer.port(80), peer.port(5432)), []netip.Addr{peer.IP, p.IP})}))
 
 	c := p.client()
@@ -60,7 +64,7 @@ func TestIPv6SetsChooseTheListener(t *testing.T) {
 		go serve(p.Listen(t, at(loopback, port).String()), name)
 	}
 	http, tcp, pods := ports(peer.port(5432), at(other, 80)), ports(at(other, 5432)), []netip.Addr{own, other}
-	rules := Rules{Destinations: NewDestinations(http, tcp, pods), Strict: true, IPv6: true}
+	rules := Rules{Destinations: destinations(http, tcp, pods), Strict: true, IPv6: true}
 	must.NoError(t, p.table.Apply(rules))
 
 	c := p.client()
@@ -78,15 +82,15 @@ func TestIPv6SetsChooseTheListener(t *testing.T) {
 
 	got, err := p.restart(t).Read()
 	must.NoError(t, err)
-	if d := got.Destinations; !got.IPv6 || !slices.Equal(d.HTTP(), http) || !slices.Equal(d.TCP(), tcp) || !slices.Equal(d.Pods(), pods) {
-		t.Errorf("read back IPv6=%t, %v, %v and %v", got.IPv6, d.HTTP(), d.TCP(), d.Pods())
+	if d := got.Destinations.Sets(); !got.IPv6 || !slices.Equal(d.HTTP, http) || !slices.Equal(d.TCP, tcp) || !slices.Equal(d.Pods, pods) {
+		t.Errorf("read back IPv6=%t, %v, %v and %v", got.IPv6, d.HTTP, d.TCP, d.Pods)
 	}
 }
 
 // Both connections have the same addresses after the redirect, unless the kernel changes a source port.
 func TestOneSourcePortReachesTwoServices(t *testing.T) {
 	p, all := newPod(t), services(2, 80)
-	must.NoError(t, p.table.Apply(Rules{Destinations: NewDestinations(all, nil, nil)}))
+	must.NoError(t, p.table.Apply(Rules{Destinations: destinations(all, nil, nil)}))
 	c := p.client().withOption(unix.SO_REUSEADDR, 1)
 	c.dialer.LocalAddr = net.TCPAddrFromAddrPort(p.port(40000))
 	expectAlive(t, c.expect(t, all[0], "http"), c.expect(t, all[1], "http"))
@@ -98,7 +102,7 @@ func TestStrictRefusesPlaintext(t *testing.T) {
 	peer.addIPv6(t, "fd00::12")
 	port6 := func(port uint16) netip.AddrPort { return netip.AddrPortFrom(own6, port) }
 	rules := Rules{
-		Destinations: NewDestinations(ports(peer.port(80)), nil, nil),
+		Destinations: destinations(ports(peer.port(80)), nil, nil),
 		Strict:       true, ProbeSources: []netip.Addr{testnet.NodeIP(), prober6}, ProbePorts: []uint16{81},
 	}
 	must.NoError(t, p.table.Apply(rules))
@@ -133,7 +137,7 @@ func TestOpenConnectionsSurviveJoiningAndLeaving(t *testing.T) {
 	p, peer := newPod(t), newPod(t)
 	outbound, inbound := p.client().expect(t, peer.port(80), "app"), peer.client().expect(t, p.port(80), "app")
 
-	must.NoError(t, p.table.Apply(Rules{Strict: true, Destinations: NewDestinations(ports(peer.port(80)), nil, []netip.Addr{peer.IP})}))
+	must.NoError(t, p.table.Apply(Rules{Strict: true, Destinations: destinations(ports(peer.port(80)), nil, []netip.Addr{peer.IP})}))
 	redirected := p.client().expect(t, peer.port(80), "http")
 	expectAlive(t, outbound, inbound, redirected)
 
@@ -156,8 +160,8 @@ func TestOpenConnectionsSurviveJoiningAndLeaving(t *testing.T) {
 func TestAdoptionAndLargeChangesLeaveNoGap(t *testing.T) {
 	p, peer := newPod(t), newPod(t)
 	states := []Rules{
-		{Strict: true, Destinations: NewDestinations(append(services(2500, 1000), peer.port(80)), nil, nil)},
-		{Strict: true, Destinations: NewDestinations(nil, append(services(2500, 2000), peer.port(80)), nil)},
+		{Strict: true, Destinations: destinations(append(services(2500, 1000), peer.port(80)), nil, nil)},
+		{Strict: true, Destinations: destinations(nil, append(services(2500, 2000), peer.port(80)), nil)},
 	}
 	must.NoError(t, p.table.Apply(states[0]))
 	p.client().during(t, peer.port(80), map[string]bool{"http": true, "tcp": true}, func() {
@@ -176,18 +180,18 @@ func TestReadReturnsTheAppliedRules(t *testing.T) {
 	many := services(12000, 1000)
 	for _, http := range [][]netip.AddrPort{many[:10000], many[2000:], many[5:6], nil} {
 		want := Rules{
-			Destinations: NewDestinations(http, many[:3], []netip.Addr{p.IP}),
+			Destinations: destinations(http, many[:3], []netip.Addr{p.IP}),
 			Strict:       len(http) > 1, ProbeSources: []netip.Addr{testnet.NodeIP(), netip.MustParseAddr("fe80::1")}, ProbePorts: []uint16{80, 8080},
 		}
 		must.NoError(t, p.table.Apply(want))
 		got, err := p.restart(t).Read()
 		must.NoError(t, err)
-		d := got.Destinations
-		if !slices.Equal(d.HTTP(), slices.SortedFunc(slices.Values(http), netip.AddrPort.Compare)) ||
-			!slices.Equal(d.TCP(), many[:3]) || !slices.Equal(d.Pods(), []netip.Addr{p.IP}) {
-			t.Errorf("read %d HTTP ports, want %d; TCP ports %v; pods %v", len(d.HTTP()), len(http), d.TCP(), d.Pods())
+		d := got.Destinations.Sets()
+		if !slices.Equal(d.HTTP, slices.SortedFunc(slices.Values(http), netip.AddrPort.Compare)) ||
+			!slices.Equal(d.TCP, many[:3]) || !slices.Equal(d.Pods, []netip.Addr{p.IP}) {
+			t.Errorf("read %d HTTP ports, want %d; TCP ports %v; pods %v", len(d.HTTP), len(http), d.TCP, d.Pods)
 		}
-		if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Addr{}), cmpopts.IgnoreTypes(d)); diff != "" {
+		if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Addr{}), cmpopts.IgnoreTypes(got.Destinations)); diff != "" {
 			t.Errorf("rules (-want +got):\n%s", diff)
 		}
 	}
@@ -209,7 +213,7 @@ func TestRepairUndoesForeignChanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p, service := newPod(t), services(1, 80)
-			rules := Rules{Strict: true, Destinations: NewDestinations(service, nil, nil), ProbeSources: []netip.Addr{testnet.NodeIP()}}
+			rules := Rules{Strict: true, Destinations: destinations(service, nil, nil), ProbeSources: []netip.Addr{testnet.NodeIP()}}
 			repair := func(want bool) {
 				t.Helper()
 				if differed, err := p.table.Repair(rules); err != nil || differed != want {
@@ -237,7 +241,7 @@ func TestOwnChangesAreNotMistakenForForeignOnes(t *testing.T) {
 	p, all := newPod(t), services(3000, 1000)
 	must.NoError(t, p.table.Apply(Rules{}))
 	for i, http := range [][]netip.AddrPort{all[:1], all[1:2], all, all, nil} {
-		must.NoError(t, p.table.Apply(Rules{Strict: i%2 == 0, Destinations: NewDestinations(http, nil, nil)}))
+		must.NoError(t, p.table.Apply(Rules{Strict: i%2 == 0, Destinations: destinations(http, nil, nil)}))
 		if !p.table.undisturbed() {
 			t.Fatalf("change %d counts as foreign", i)
 		}
@@ -246,7 +250,7 @@ func TestOwnChangesAreNotMistakenForForeignOnes(t *testing.T) {
 
 func TestRedirectedConnectionSurvivesARecreatedTable(t *testing.T) {
 	p, service := newPod(t), services(1, 80)
-	rules := Rules{Destinations: NewDestinations(service, nil, nil)}
+	rules := Rules{Destinations: destinations(service, nil, nil)}
 	must.NoError(t, p.table.Apply(rules))
 	conn := p.client().expect(t, service[0], "http")
 	p.edit(t, func(c *nftables.Conn) { c.AddChain(&nftables.Chain{Table: table(), Name: "unknown"}) })
@@ -257,9 +261,9 @@ func TestRedirectedConnectionSurvivesARecreatedTable(t *testing.T) {
 
 func TestApplyRecoversFromAForeignChange(t *testing.T) {
 	p, all := newPod(t), services(2, 80)
-	must.NoError(t, p.table.Apply(Rules{Destinations: NewDestinations(all[:1], nil, nil)}))
+	must.NoError(t, p.table.Apply(Rules{Destinations: destinations(all[:1], nil, nil)}))
 	p.edit(t, (*nftables.Conn).FlushRuleset)
-	must.NoError(t, p.table.Apply(Rules{Strict: true, Destinations: NewDestinations(all, nil, nil)}))
+	must.NoError(t, p.table.Apply(Rules{Strict: true, Destinations: destinations(all, nil, nil)}))
 	p.client().expect(t, all[0], "http")
 }
 
@@ -293,7 +297,7 @@ func TestCloseReleasesTheNamespace(t *testing.T) {
 
 func BenchmarkOneChangeAmong10000(b *testing.B) {
 	p, all := newPod(b), services(10001, 1000)
-	states := []Rules{{Destinations: NewDestinations(all, nil, nil)}, {Destinations: NewDestinations(all[1:], nil, nil)}}
+	states := []Rules{{Destinations: destinations(all, nil, nil)}, {Destinations: destinations(all[1:], nil, nil)}}
 	must.NoError(b, p.table.Apply(states[1]))
 	for i := 0; b.Loop(); i++ {
 		must.NoError(b, p.table.Apply(states[i%2]))

@@ -53,6 +53,8 @@ type Planner struct {
 	received  [sourceCount]map[resource.Name]*resource.Resource // the valid records and Envoy resources
 	zone      string                                            // the node's zone; may be empty
 	managed   map[string]bool
+	onDemand  map[string]bool // namespaces
+	nodes     map[string]*meshv1.Topology
 	telemetry map[string]*meshv1.Telemetry
 	routed    map[string]*meshv1.RoutedPort
 	services  map[string]*meshv1.Service
@@ -63,11 +65,12 @@ type Planner struct {
 	inherited map[resource.Name]bool // see Retain; cleared by Flush
 
 	// Indexes of the inputs.
-	parents   map[portKey]int            // number of RoutedPorts for a Service port
-	backends  map[portKey]int            // number of RoutedPorts that send requests to a Service port
-	httpPorts map[podKey]map[uint32]int  // number of HTTP Service ports that target a port of a local pod
-	inSpace   map[string]map[string]bool // Services by namespace
-	headless  map[string]int             // number of headless Services that list a pod IP
+	parents  map[portKey]int // number of RoutedPorts for a Service port
+	backends map[portKey]int // number of RoutedPorts that send requests to a Service port
+	observed map[string]bool // namespaces whose telemetry needs HTTP
+	declared declarations
+	inSpace  map[string]map[string]bool // Services by namespace
+	headless map[string]int             // number of headless Services that list a pod IP
 
 	// Outputs.
 	dirty        map[unit]bool
@@ -81,6 +84,7 @@ func New(c Config) *Planner {
 	return &Planner{
 		config:    c,
 		received:  [sourceCount]map[resource.Name]*resource.Resource{{}, {}},
+		nodes:     map[string]*meshv1.Topology{},
 		telemetry: map[string]*meshv1.Telemetry{},
 		routed:    map[string]*meshv1.RoutedPort{},
 		services:  map[string]*meshv1.Service{},
@@ -89,7 +93,8 @@ func New(c Config) *Planner {
 		svids:     map[string][]*resource.Resource{},
 		parents:   map[portKey]int{},
 		backends:  map[portKey]int{},
-		httpPorts: map[podKey]map[uint32]int{},
+		observed:  map[string]bool{},
+		declared:  newDeclarations(),
 		inSpace:   map[string]map[string]bool{},
 		headless:  map[string]int{},
 		dirty:     map[unit]bool{{kind: nodeUnit}: true},
@@ -114,6 +119,7 @@ func (p *Planner) Retain(held []*resource.Resource) {
 // still valid.
 func (p *Planner) Flush() (Change, error) {
 	var errs []error
+	p.updateDeclarations()
 	for u := range p.dirty {
 		out, err := p.compute(u)
 		if err != nil {
@@ -178,8 +184,8 @@ func (p *Planner) Destinations() []Destination {
 	return slices.SortedFunc(maps.Keys(p.destinations.current), Destination.Compare)
 }
 
-// Needs returns the resources that Envoy must have accepted before pods capture a destination, or nil
-// if the destination is not in the plan. The result is read-only.
+// Needs returns the resources that Envoy must have accepted before pods capture a destination of the
+// plan. Some need none. The result is read-only.
 func (p *Planner) Needs(d Destination) []resource.Name { return p.destinations.current[d] }
 
 // PodNeeds returns the resources that Envoy must have accepted before a pod's traffic is captured, or
@@ -212,6 +218,12 @@ func (p *Planner) compute(u unit) (output, error) {
 		if s := p.services[u.name.Name]; s != nil {
 			return p.computeService(s)
 		}
+	case externalUnit:
+		if s := p.services[u.name.Name]; s != nil {
+			return p.computeExternal(s)
+		}
+	case topologyUnit:
+		return p.computeTopology(p.nodes[u.name.Name]), nil
 	case peerUnit:
 		if peer := p.peers[u.name.Name]; peer != nil {
 			return p.computePeer(peer)

@@ -2,9 +2,7 @@ package plan
 
 import (
 	"fmt"
-	"maps"
 	"net/netip"
-	"slices"
 
 	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/model/mesh"
@@ -22,6 +20,7 @@ type Pod struct {
 	// Leaving removes the outbound HTTP listener, so that Envoy closes its connections between requests.
 	// The other listeners stay.
 	Leaving bool
+	Strict  bool         // the pod refuses plaintext
 	Access  *mesh.Access // the calls that the pod accepts; nil accepts all
 }
 
@@ -80,28 +79,9 @@ func (p *Planner) SetRoots(pem []byte) error {
 func (p *Planner) model(pod Pod) envoymesh.Pod {
 	return envoymesh.Pod{
 		Sandbox: pod.Sandbox, Netns: pod.Netns, Namespace: pod.Namespace, Name: pod.Name,
-		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving, Access: pod.Access,
-		HTTPPorts: slices.Sorted(maps.Keys(p.httpPorts[podKey{pod.Namespace, pod.Name}])),
+		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving, Strict: pod.Strict, Access: pod.Access,
+		HTTPPorts: p.declared.httpPorts(podKey{pod.Namespace, pod.Name}),
 		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge, Slot: p.config.Slot,
-	}
-}
-
-// countHTTPPort adds n to the number of HTTP Service ports that target a port of a local pod.
-func (p *Planner) countHTTPPort(k podKey, port uint32, n int) {
-	if p.httpPorts[k] == nil {
-		p.httpPorts[k] = map[uint32]int{}
-	}
-	changed := count(p.httpPorts[k], port, n)
-	if len(p.httpPorts[k]) == 0 {
-		delete(p.httpPorts, k)
-	}
-	if !changed {
-		return
-	}
-	for sandbox, pod := range p.pods {
-		if k == (podKey{pod.Namespace, pod.Name}) {
-			p.dirty[unitOf(podUnit, sandbox)] = true
-		}
 	}
 }
 

@@ -102,20 +102,25 @@ func put[T any](records map[string]*T, name string, record *T) {
 	}
 }
 
-func (p *Planner) setSettings(_ string, s *meshv1.Settings) error {
-	managed := map[string]bool{}
-	for _, namespace := range s.GetManagedNamespaces() {
-		managed[namespace] = true
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
 	}
+	return set
+}
+
+func (p *Planner) setSettings(_ string, s *meshv1.Settings) error {
+	managed, onDemand := setOf(s.GetManagedNamespaces()), setOf(s.GetOnDemandNamespaces())
 	for namespace, services := range p.inSpace {
-		if managed[namespace] == p.managed[namespace] {
+		if managed[namespace] == p.managed[namespace] && onDemand[namespace] == p.onDemand[namespace] {
 			continue
 		}
 		for name := range services {
-			p.dirty[unitOf(serviceUnit, name)] = true
+			p.touchService(name)
 		}
 	}
-	p.managed = managed
+	p.managed, p.onDemand = managed, onDemand
 	return nil
 }
 
@@ -127,6 +132,7 @@ func (p *Planner) setTelemetry(namespace string, t *meshv1.Telemetry) error {
 		return fmt.Errorf("trace_sample_rate: %v is not between 0 and 1", rate)
 	}
 	put(p.telemetry, namespace, t)
+	p.setObserved(namespace, t.GetAccessLogsEnabled() || t.GetTracingEnabled() || t.GetEmitStatsPod())
 	p.dirty[unit{kind: nodeUnit}] = true
 	return nil
 }
@@ -152,7 +158,7 @@ func (p *Planner) countRoutedPort(r *meshv1.RoutedPort, n int) {
 	add := func(counts map[portKey]int, ref *meshv1.PortRef) {
 		k := portKey{ref.GetNamespace() + "/" + ref.GetName(), ref.GetPort()}
 		if count(counts, k, n) {
-			p.dirty[unitOf(serviceUnit, k.service)] = true
+			p.touchService(k.service)
 		}
 	}
 	add(p.parents, r.GetPort())

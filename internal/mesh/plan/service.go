@@ -30,38 +30,16 @@ func (p *Planner) setService(name string, s *meshv1.Service) error {
 	} else if delete(p.inSpace[old.GetNamespace()], name); len(p.inSpace[old.GetNamespace()]) == 0 {
 		delete(p.inSpace, old.GetNamespace())
 	}
-	p.countHTTPPorts(s, 1)
-	p.countHTTPPorts(old, -1)
 	p.countHeadless(s, 1)
 	p.countHeadless(old, -1)
 	put(p.services, name, s)
-	p.dirty[unitOf(serviceUnit, name)] = true
+	p.touchService(name)
 	return nil
 }
 
-// countHTTPPorts counts the ports of local pods that a Service declares as HTTP. Only a Service with a
-// cluster IP in the pod's own namespace counts, so that nobody else can change a pod's protocol.
-func (p *Planner) countHTTPPorts(s *meshv1.Service, n int) {
-	for _, port := range s.GetPorts() {
-		if !port.GetHttp() || len(s.GetClusterIps()) == 0 {
-			continue
-		}
-		for _, e := range port.GetEndpoints() {
-			if e.GetNode() == p.config.Node && e.GetPodNamespace() == s.GetNamespace() {
-				p.countHTTPPort(podKey{e.GetPodNamespace(), e.GetPodName()}, e.GetPort(), n)
-			}
-		}
-	}
-}
-
-// countHeadless counts the pod IPs that callers resolve through a headless Service. Envoy gets their clusters
-// in advance, so that such calls do not depend on the agent.
-func (p *Planner) countHeadless(s *meshv1.Service, n int) {
-	for _, ip := range s.GetHeadlessIps() {
-		if count(p.headless, ip, n) {
-			p.dirty[unitOf(peerUnit, ip)] = true
-		}
-	}
+// touchService makes the next Flush recompute a Service.
+func (p *Planner) touchService(name string) {
+	p.dirty[unitOf(serviceUnit, name)], p.dirty[unitOf(externalUnit, name)] = true, true
 }
 
 // isCaptured reports whether pods capture all ports of a Service, and not only those with routes.
@@ -72,12 +50,15 @@ func (p *Planner) isCaptured(s *meshv1.Service) bool {
 	})
 }
 
+func (p *Planner) servicePort(s *meshv1.Service, port *meshv1.Port) envoymesh.ServicePort {
+	return envoymesh.ServicePort{Service: s, Port: port, Node: p.config.Node, Zone: p.zone, NoIPv6: p.config.NoIPv6}
+}
+
 func (p *Planner) computeService(s *meshv1.Service) (output, error) {
 	out := output{destinations: map[Destination][]resource.Name{}}
 	captured := p.isCaptured(s)
 	for _, port := range s.GetPorts() {
-		m := envoymesh.ServicePort{Service: s, Port: port, Node: p.config.Node, Zone: p.zone, NoIPv6: p.config.NoIPv6}
-		if err := p.addPort(&out, m, captured); err != nil {
+		if err := p.addPort(&out, p.servicePort(s, port), captured); err != nil {
 			return output{}, err
 		}
 	}
@@ -86,10 +67,12 @@ func (p *Planner) computeService(s *meshv1.Service) (output, error) {
 
 // addPort adds a Service port at each of its cluster IPs. They share one HTTP cluster.
 func (p *Planner) addPort(out *output, m envoymesh.ServicePort, captured bool) error {
-	key, ips := portKey{serviceName(m.Service), m.Port.GetPort()}, m.ClusterIPs()
-	isHTTP := len(ips) > 0 && (captured && m.Port.GetHttp() || p.parents[key] > 0)
+	carriage, ips := p.carriage(m.Service, m.Port), m.ClusterIPs()
+	routed := carriage == mesh.HTTPForRoute
+	captured = len(ips) > 0 && (captured || routed)
+	parsed := captured && (carriage.IsHTTP() || carriage == mesh.TCPOnDemand && len(p.observed) > 0) // for some callers
 	var http []*resource.Resource
-	if isHTTP || p.backends[key] > 0 || p.hadHTTPCluster(m.Service, m.Port) {
+	if parsed || p.backends[portKey{serviceName(m.Service), m.Port.GetPort()}] > 0 || p.hadHTTPCluster(m.Service, m.Port) {
 		var err error
 		if http, err = m.HTTPCluster(); err != nil {
 			return err
@@ -103,28 +86,27 @@ func (p *Planner) addPort(out *output, m envoymesh.ServicePort, captured bool) e
 			if err != nil {
 				return err
 			}
-			if out.resources = append(out.resources, scope); isHTTP {
-				out.destinations[Destination{HTTP, address}] = resource.NamesOf(append(slices.Clip(http), scope)...)
+			kind := Observed
+			if carriage.IsHTTP() {
+				kind = HTTP
+			}
+			if out.resources = append(out.resources, scope); parsed {
+				out.destinations[Destination{kind, address}] = resource.NamesOf(append(slices.Clip(http), scope)...)
 			}
 		}
-		if captured && !isHTTP {
-			tcp, err := m.TCPCluster(address)
-			if err != nil {
-				return err
-			}
-			out.resources = append(out.resources, tcp...)
+		if !captured {
+			continue
+		}
+		// An HTTP port needs this cluster only for TLS.
+		tcp, err := m.TCPCluster(address, !carriage.IsHTTP())
+		if err != nil {
+			return err
+		}
+		if out.resources = append(out.resources, tcp...); !carriage.IsHTTP() {
 			out.destinations[Destination{TCP, address}] = resource.NamesOf(tcp...)
 		}
-	}
-	return nil
-}
-
-// setTopology recomputes all Services if the local node's zone has changed.
-func (p *Planner) setTopology(node string, t *meshv1.Topology) error {
-	if node == p.config.Node && t.GetZone() != p.zone {
-		p.zone = t.GetZone()
-		for name := range p.services {
-			p.dirty[unitOf(serviceUnit, name)] = true
+		if !routed && !m.HasEndpoints(ip) {
+			out.destinations[Destination{Refused, address}] = nil
 		}
 	}
 	return nil
@@ -135,30 +117,4 @@ func (p *Planner) setTopology(node string, t *meshv1.Topology) error {
 func (p *Planner) hadHTTPCluster(s *meshv1.Service, port *meshv1.Port) bool {
 	name := resource.Name{TypeURL: envoy.ClusterType, Name: mesh.HTTPCluster(s.GetNamespace(), s.GetName(), port.GetPort())}
 	return p.resources.current[name] != nil || p.inherited[name]
-}
-
-func (p *Planner) setPeer(name string, peer *meshv1.Peer) error {
-	if peer != nil {
-		if err := envoymesh.CheckPeer(peer); err != nil {
-			return err
-		}
-	}
-	if p.config.NoIPv6 && mesh.IsIPv6(peer.GetIp()) {
-		peer = nil
-	}
-	put(p.peers, name, peer)
-	p.dirty[unitOf(peerUnit, name)] = true
-	return nil
-}
-
-func (p *Planner) computePeer(peer *meshv1.Peer) (output, error) {
-	ip, err := netip.ParseAddr(peer.GetIp())
-	if err != nil || !envoymesh.IsReachable(ip) {
-		return output{}, err
-	}
-	cluster, err := envoymesh.PodCluster(peer, p.headless[peer.GetIp()] > 0)
-	return output{
-		resources:    []*resource.Resource{cluster},
-		destinations: map[Destination][]resource.Name{{PodIP, netip.AddrPortFrom(ip, 0)}: resource.NamesOf(cluster)},
-	}, err
 }

@@ -28,12 +28,14 @@ const (
 	protocolTCP     = 6
 	openStates      = 1<<1 | 1<<4 | 1<<5 | 1<<8 | 1<<9 | 1<<11 // ESTABLISHED, FIN_WAIT1, FIN_WAIT2, CLOSE_WAIT, LAST_ACK, CLOSING
 
+	closingStates   = 1<<4 | 1<<9 | 1<<11 // FIN_WAIT1, LAST_ACK, CLOSING
 	attributeInfo   = 2
 	attributeMemory = 7
 	attributeMark   = 15
 
 	messageSize      = 72 // inet_diag_msg
-	unansweredOffset = 3  // idiag_retrans
+	stateOffset      = 1
+	unansweredOffset = 3 // idiag_retrans
 	idOffset         = 4
 	inodeOffset      = 68
 
@@ -54,6 +56,7 @@ type Socket struct {
 	Peer       netip.Addr
 	Inode      uint32        // roughly increases with each new socket
 	Memory     int64         // bytes in the kernel's buffers
+	Closing    bool          // Envoy has ended its direction, and the peer has not acknowledged that yet
 	Unsent     bool          // data waits for the receiver or for the network
 	Unanswered int           // retransmissions or window probes since the last acknowledgment
 	Silence    time.Duration // time since that acknowledgment
@@ -138,6 +141,7 @@ func parse(message []byte, reserved []uint16) (s Socket, isEnvoys bool) {
 		return s, false
 	}
 	s = Socket{family: message[0], id: [idSize]byte(message[idOffset:]), Unanswered: int(message[unansweredOffset]), Inode: word(message, inodeOffset)}
+	s.Closing = closingStates&(uint32(1)<<message[stateOffset]) != 0
 	if s.Peer = netip.AddrFrom16([16]byte(s.id[peerOffset:])); s.family == familyIPv4 {
 		s.Peer = netip.AddrFrom4([4]byte(s.id[peerOffset:]))
 	}

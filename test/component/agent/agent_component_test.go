@@ -301,7 +301,7 @@ func (r *rig) podReplacement(t *testing.T) {
 		if err != nil { // a read fails if the table changes meanwhile
 			rules, err = table.Read()
 		}
-		return errors.Join(err, expect(len(rules.Destinations.HTTP()), 2)) // the Services web and ipv6
+		return errors.Join(err, expect(len(rules.Destinations.Sets().HTTP), 2)) // the Services web and ipv6
 	})
 	r.stopAgent()
 	r.stopEnvoy()

@@ -175,7 +175,7 @@ func (r *rig) minimalPath(name string, http, captured bool) path {
 		if captured {
 			table := capture.New(p.Namespace)
 			r.t.Cleanup(func() { _ = table.Close() })
-			must.NoError(r.t, table.Apply(capture.Rules{Destinations: capture.NewDestinations([]netip.AddrPort{address}, nil, nil)}))
+			must.NoError(r.t, table.Apply(capture.Rules{Destinations: capture.NewDestinations(mesh.Sets{HTTP: []netip.AddrPort{address}})}))
 		}
 	}
 	hop(to, tls(`DownstreamTlsContext", "require_client_certificate": true`), minimalPlaintext, echoPort)

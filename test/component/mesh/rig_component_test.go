@@ -122,8 +122,7 @@ func (r *rig) sync() {
 	change, err := r.planner.Flush()
 	must.NoError(r.t, err)
 	outcome := r.apply(change.Resources)
-	sets := plan.SetsOf(r.planner.Destinations())
-	rules := capture.Rules{Destinations: capture.NewDestinations(sets.HTTP, sets.TCP, sets.Pods), Strict: !r.permissive, Slot: r.slot}
+	rules := capture.Rules{Destinations: capture.NewDestinations(plan.SetsOf(r.planner.Destinations())), Strict: !r.permissive, Slot: r.slot}
 	for _, p := range r.enrolled {
 		if !r.planner.Accepted(r.planner.PodNeeds(p.plan.Sandbox), outcome) {
 			r.t.Fatalf("pod %s lacks one of %v", p.name, r.planner.PodNeeds(p.plan.Sandbox))
@@ -131,6 +130,7 @@ func (r *rig) sync() {
 		wait.For(r.t, "the pod has its listeners", func() error {
 			return p.CheckListeners(r.slot.Port(mesh.TCPPort), r.slot.Port(mesh.PodPort), r.slot.Port(mesh.InboundPort))
 		})
+		rules.Observed = r.planner.IsObserved(p.namespace)
 		if rules.IPv6 = p.IPv6.IsValid(); p.plan.Leaving {
 			must.NoError(r.t, p.table.Apply(capture.Rules{}))
 		} else {
@@ -177,7 +177,7 @@ func (r *rig) enroll(p *pod, id string) {
 	r.t.Helper()
 	p.identity, p.table = id, capture.New(p.Namespace)
 	r.t.Cleanup(func() { _ = p.table.Close() })
-	p.plan = plan.Pod{Sandbox: filepath.Base(p.Path), Netns: p.Path, Namespace: p.namespace, Name: p.name, Identity: id, IP: p.IP}
+	p.plan = plan.Pod{Sandbox: filepath.Base(p.Path), Netns: p.Path, Namespace: p.namespace, Name: p.name, Identity: id, IP: p.IP, Strict: !r.permissive}
 	if p.IP.Is4() && p.IPv6.IsValid() {
 		p.plan.SecondIP = p.IPv6
 		r.put(plan.Registry, p.IPv6.String(), &meshv1.Peer{Ip: p.IPv6.String(), Namespace: p.namespace, Name: p.name, Identity: id, Node: node})

@@ -15,7 +15,6 @@ import (
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/capture"
-	"aether.io/aether/internal/mesh/lostpeer"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
@@ -57,6 +56,7 @@ type Spec struct {
 	// Generation identifies Destinations, which is not compared.
 	Generation   uint64
 	Destinations *capture.Destinations
+	Observed     bool // see capture.Rules
 
 	AwaitListeners bool // poll until Envoy's sockets exist
 	AwaitIdle      bool // poll until they have no connections
@@ -92,6 +92,7 @@ type Worker struct {
 	resyncAt time.Time
 	polls    backoff.Backoff
 	lostErr  run.LastError
+	reuseErr run.LastError
 }
 
 // New returns a Worker. Call Run to start it.
@@ -217,17 +218,6 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	return w.resyncAt
 }
 
-// closeLostConnections only logs a failure, because the pod works on a kernel without socket diagnostics.
-func (w *Worker) closeLostConnections() {
-	closed, err := lostpeer.Close(w.c.Sandbox.NetNS, w.c.Sandbox.IPs, lostpeer.Silence)
-	if closed > 0 {
-		w.c.Log.Info("closed connections whose peer stopped answering", logkey.Count, closed)
-	}
-	if w.lostErr.Changed(err) && err != nil && !errors.Is(err, netns.ErrGone) {
-		w.c.Log.Warn("cannot close connections to lost peers; the kernel closes them after about 15 minutes", logkey.Error, err)
-	}
-}
-
 // sync applies spec and updates status. If full is set, it trusts no earlier result.
 func (w *Worker) sync(spec Spec, status *Status, full bool) (err error) {
 	namespace := w.c.Sandbox.NetNS
@@ -295,7 +285,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 	rules := capture.Rules{Slot: w.c.Slot, Strict: spec.Rules.Strict, ProbePorts: spec.ProbePorts, ProbeSources: slices.Concat(w.c.NodeIPs, w.gateways)}
 	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, func(a netip.Addr) bool { return a.Is6() && a.IsGlobalUnicast() })
 	if spec.Rules.Capture {
-		rules.Destinations = *spec.Destinations
+		rules.Destinations, rules.Observed = *spec.Destinations, spec.Observed
 	}
 	if err := w.table.Apply(rules); err != nil {
 		return err
@@ -308,6 +298,9 @@ func (w *Worker) write(spec Spec, repair bool) error {
 		if differed {
 			w.c.Log.Warn("restored nftables rules that another program had changed")
 		}
+	}
+	if err := w.table.PortReuseError(); w.reuseErr.Changed(err) && err != nil {
+		w.c.Log.Warn("cannot set net.ipv4.tcp_tw_reuse in a pod; many short connections may exhaust its ports", logkey.Error, err)
 	}
 	w.written = &rules
 	return nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
+	"aether.io/aether/internal/mesh/agent/podnet"
 	"aether.io/aether/internal/mesh/sandbox"
 )
 
@@ -84,13 +85,19 @@ func (r *Reconciler) Check(_ context.Context, id string) error {
 	return worker.Check()
 }
 
-// Delete releases a sandbox. The pod keeps its condition, because it may get another sandbox.
+// Delete releases a sandbox. The pod keeps its condition, because it may get another sandbox. The runtime
+// removes the pod's interface next, so this is the last moment at which peers can learn that their connections end.
 func (r *Reconciler) Delete(_ context.Context, id string) error {
+	var worker *podnet.Worker
 	r.mu.Lock()
 	if p := r.bySandbox(id); p != nil {
+		worker = p.worker
 		r.detach(p, time.Now())
 	}
 	r.mu.Unlock()
+	if worker != nil {
+		worker.CloseConnections()
+	}
 	r.c.Wake.Send()
 	return r.c.Sandboxes.Delete(id)
 }

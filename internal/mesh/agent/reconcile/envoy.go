@@ -56,6 +56,7 @@ func (r *Reconciler) planPods() {
 		if err := r.planner.SetPod(plan.Pod{
 			Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, Namespace: p.Namespace, Name: p.Name,
 			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP, Access: p.admitted,
+			Strict: p.Strict,
 		}); err != nil {
 			p.planError = err.Error()
 		}
@@ -134,7 +135,7 @@ func (r *Reconciler) configureEnvoy(ctx context.Context, now time.Time) time.Tim
 	}
 	if g := r.sets.Generation(); g != r.generation {
 		s := r.sets.Sets()
-		r.generation, r.destinations = g, new(capture.NewDestinations(s.HTTP, s.TCP, s.Pods))
+		r.generation, r.destinations = g, new(capture.NewDestinations(s))
 		r.metrics.setSizes(s)
 		r.c.Wake.Send() // passes the sets to the pods, and continues a removal if there are none
 	}

@@ -9,7 +9,7 @@ import (
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/agent/svidstore"
-	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/internal/model/mesh"
 )
 
 type metrics struct {
@@ -54,7 +54,7 @@ func (m *metrics) update(pods map[string]*pod, svids map[string]*svidstore.SVID)
 	m.expiry.Set(earliest)
 }
 
-func (m *metrics) setSizes(s plan.Sets) {
+func (m *metrics) setSizes(s mesh.Sets) {
 	m.destinations.WithLabelValues("http").Set(float64(len(s.HTTP)))
 	m.destinations.WithLabelValues("tcp").Set(float64(len(s.TCP)))
 	m.destinations.WithLabelValues("pods").Set(float64(len(s.Pods)))

@@ -231,6 +231,7 @@ func (r *Reconciler) configurePods() {
 		spec := podnet.Spec{
 			Term: r.role.term, Phase: storedPhase(p.State), WhileRunning: !p.State.AtStart,
 			Rules: p.want.Rules, ProbePorts: p.ProbePorts, Generation: r.generation, Destinations: r.destinations,
+			Observed:       r.planner.IsObserved(p.Namespace),
 			AwaitListeners: phase == lifecycle.Starting && r.loaded && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
 			AwaitIdle:      phase == lifecycle.Draining,
 		}

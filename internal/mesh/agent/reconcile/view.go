@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
-	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -52,22 +51,15 @@ func (r *Reconciler) Pods() []Pod {
 	return out
 }
 
-// Destinations lists the content of the capture sets for the inspection API.
-type Destinations struct {
-	HTTP []netip.AddrPort `json:"http"`
-	TCP  []netip.AddrPort `json:"tcp"`
-	Pods []netip.Addr     `json:"pods"`
-}
-
 // Destinations returns the content of the capture sets, sorted.
-func (r *Reconciler) Destinations() Destinations {
+func (r *Reconciler) Destinations() mesh.Sets {
 	r.mu.Lock()
 	d := r.destinations
 	r.mu.Unlock()
 	if d == nil {
-		return Destinations{}
+		return mesh.Sets{}
 	}
-	return Destinations(plan.Sets{HTTP: d.HTTP(), TCP: d.TCP(), Pods: d.Pods()})
+	return d.Sets()
 }
 
 // Problems holds the faults that affect the agent's health.

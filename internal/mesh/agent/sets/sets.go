@@ -10,6 +10,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -88,7 +89,7 @@ func (t *Tracker) Admit(accepted func([]resource.Name) bool) {
 	}
 	still := map[plan.Destination][]resource.Name{} // iteration costs as much as a map's largest size
 	for d, needs := range t.waiting {
-		if accepted(needs) {
+		if len(needs) == 0 || accepted(needs) {
 			t.active[d], t.changed = needs, true
 			delete(t.retiring, d)
 		} else {
@@ -155,6 +156,9 @@ func (t *Tracker) keepScopes(needs []resource.Name, now time.Time) {
 // awaitsReplacement reports whether a Service port is changing between HTTP and TCP. It stays in its old
 // set until it is in the new one, because it would otherwise be reached in plaintext.
 func (t *Tracker) awaitsReplacement(d plan.Destination) bool {
+	if d.Kind == plan.Refused {
+		return false
+	}
 	_, http := t.waiting[plan.Destination{Kind: plan.HTTP, Address: d.Address}]
 	_, tcp := t.waiting[plan.Destination{Kind: plan.TCP, Address: d.Address}]
 	return http || tcp
@@ -164,4 +168,4 @@ func (t *Tracker) awaitsReplacement(d plan.Destination) bool {
 func (t *Tracker) Generation() uint64 { return t.generation }
 
 // Sets returns the content of the sets, unordered.
-func (t *Tracker) Sets() plan.Sets { return plan.SetsOf(slices.Collect(maps.Keys(t.active))) }
+func (t *Tracker) Sets() mesh.Sets { return plan.SetsOf(slices.Collect(maps.Keys(t.active))) }

@@ -1,0 +1,61 @@
+package capture
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"aether.io/aether/internal/mesh/netns"
+)
+
+// The sysctl tcp_tw_reuse, as a path in the proc file system, and two of its values.
+const (
+	portReuse     = "sys/net/ipv4/tcp_tw_reuse"
+	reuseAll      = "1"
+	reuseLoopback = "2" // the default
+)
+
+func readPortReuse(pod netns.Namespace) (value string, err error) {
+	err = pod.Do(func() error {
+		text, err := os.ReadFile("/proc/" + portReuse)
+		value = strings.TrimSpace(string(text))
+		return err
+	})
+	return value, err
+}
+
+func writePortReuse(pod netns.Namespace, value string) error {
+	return pod.Do(func() error {
+		fd, err := unix.Open("/proc/"+portReuse, unix.O_WRONLY|unix.O_CLOEXEC, 0)
+		if errors.Is(err, unix.EROFS) {
+			fd, err = openInOwnProc(portReuse)
+		}
+		if err != nil {
+			return fmt.Errorf("open /proc/%s: %w", portReuse, err)
+		}
+		_, err = unix.Write(fd, []byte(value))
+		return errors.Join(err, unix.Close(fd))
+	})
+}
+
+// openInOwnProc opens a file for writing in a proc file system that is not attached anywhere. Containers have
+// a read-only /proc/sys.
+func openInOwnProc(path string) (int, error) {
+	context, err := unix.Fsopen("proc", unix.FSOPEN_CLOEXEC)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = unix.Close(context) }()
+	if err := unix.FsconfigCreate(context); err != nil {
+		return 0, err
+	}
+	root, err := unix.Fsmount(context, unix.FSMOUNT_CLOEXEC, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = unix.Close(root) }()
+	return unix.Openat(root, path, unix.O_WRONLY|unix.O_CLOEXEC, 0)
+}
