@@ -298,7 +298,7 @@ long-pods-test: cluster-programs ## run the pod tests that are too slow for CI (
 	$(CLUSTER_TEST) -p 1 -run '^TestPodsLong' $(TESTFLAGS) $(PODS)
 
 .PHONY: database-test
-database-test: ## run Debian's Redis and PostgreSQL through the mesh (after cluster-up)
+database-test: ## run Redis with Sentinel, etcd and PostgreSQL through the mesh (after cluster-up)
 	$(CLUSTER_TEST) -run '^TestMeshCarriesDatabases$$' $(TESTFLAGS) ./test/e2e/mesh
 
 .PHONY: node-test

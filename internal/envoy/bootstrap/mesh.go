@@ -3,6 +3,7 @@ package bootstrap
 import (
 	bootstrapv3 "github.com/envoyproxy/go-control-plane/envoy/config/bootstrap/v3"
 	internalv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/bootstrap/internal_listener/v3"
+	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
@@ -17,6 +18,8 @@ func configureMesh(m *bootstrapv3.Bootstrap) error {
 	// A node has a cluster for every Service port in the mesh, and never uses most of them.
 	m.ClusterManager = &bootstrapv3.ClusterManager{EnableDeferredClusterCreation: true}
 	m.DeferredStatOptions = &bootstrapv3.Bootstrap_DeferredStatOptions{EnableDeferredCreationStats: true}
+	// Envoy 1.40 otherwise reports each close of an internal connection as a reset, and drops the last response.
+	m.LayeredRuntime.Layers[0].GetStaticLayer().Fields["envoy.reloadable_features.enable_send_rst_on_user_space_socket"] = structpb.NewBoolValue(false)
 
 	var p wire.Packer
 	listener, clusters := hcm.MirrorRelay(&p)

@@ -52,7 +52,7 @@ const (
 func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager {
 	never := durationpb.New(0)
 	h1, h2 := MeshHTTP1(p), MeshHTTP2()
-	h1.AcceptHttp_10, h1.DefaultHostForHttp_10 = true, noHost
+	h1.AcceptHttp_10, h1.DefaultHostForHttp_10, h1.AllowCustomMethods = true, noHost, true
 	// After an upgrade to HTTP or TLS, the application would serve requests that Envoy never saw.
 	h1.IgnoreHttp_11Upgrade = append(h1.IgnoreHttp_11Upgrade, wire.String(`(?i)(?:h2c?|http|tls)(?:/.*)?`, true))
 	h2.MaxConcurrentStreams = wrapperspb.UInt32(meshStreams)
@@ -103,9 +103,9 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 }
 
 // MeshHTTP1 returns the HTTP/1 options of both ends of a hop. They preserve trailers, the case of header
-// names and the reason phrase, and accept any method. Envoy removes the Content-Length of a chunked message.
+// names and the reason phrase. Envoy removes the Content-Length of a chunked message.
 func MeshHTTP1(p *wire.Packer) *corev3.Http1ProtocolOptions {
-	return &corev3.Http1ProtocolOptions{EnableTrailers: true, AllowCustomMethods: true, AllowChunkedLength: true, HeaderKeyFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat{
+	return &corev3.Http1ProtocolOptions{EnableTrailers: true, AllowChunkedLength: true, HeaderKeyFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat{
 		HeaderFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat_StatefulFormatter{
 			StatefulFormatter: p.Extension("preserve_case", &casev3.PreserveCaseFormatterConfig{ForwardReasonPhrase: true}),
 		},

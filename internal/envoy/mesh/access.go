@@ -29,7 +29,7 @@ import (
 // each of its principals in ALPN. A false hint selects a chain that refuses the caller's certificate.
 
 // GrantSize is the estimated memory of a grant in Envoy, in bytes.
-const GrantSize = 32 << 10
+const GrantSize = 48 << 10
 
 const applicationProtocolsKey = "envoy.network.application_protocols"
 

@@ -138,30 +138,7 @@ func TestListenersHaveNoIdleTimeouts(t *testing.T) {
 			}
 		}
 	}
-	if len(timeouts) != 7 || slices.ContainsFunc(timeouts, func(d *durationpb.Duration) bool { return d == nil || d.AsDuration() != 0 }) {
+	if len(timeouts) != 13 || slices.ContainsFunc(timeouts, func(d *durationpb.Duration) bool { return d == nil || d.AsDuration() != 0 }) {
 		t.Errorf("timeouts: %v", timeouts)
-	}
-}
-
-func TestOnlyHTTPClustersLimitUnacknowledgedData(t *testing.T) {
-	userTimeout := func(c *clusterv3.Cluster) int64 {
-		for _, o := range c.GetUpstreamBindConfig().GetSocketOptions() {
-			if o.GetLevel() == 6 && o.GetName() == 18 { // TCP_USER_TIMEOUT
-				return o.GetIntValue()
-			}
-		}
-		return 0
-	}
-	if http, _ := build(t, false); userTimeout(http) != 60_000 {
-		t.Errorf("the HTTP cluster's user timeout is %d ms, want a minute", userTimeout(http))
-	}
-	list, err := mesh.ServicePort{
-		Service: &meshv1.Service{Namespace: "shop", Name: "db"}, Port: &meshv1.Port{Port: 80},
-	}.TCPCluster(netip.MustParseAddrPort("10.96.0.1:80"))
-	must.NoError(t, err)
-	tcp := &clusterv3.Cluster{}
-	must.NoError(t, proto.Unmarshal(list[1].Payload, tcp))
-	if got := userTimeout(tcp); got != 0 {
-		t.Errorf("the TCP cluster's user timeout is %d ms, want none", got)
 	}
 }

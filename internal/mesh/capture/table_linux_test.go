@@ -175,6 +175,28 @@ func TestAdoptionAndLargeChangesLeaveNoGap(t *testing.T) {
 	})
 }
 
+// The table of 0.2.0 lacks some sets. Recreating it would empty the others for several transactions.
+func TestMissingSetsAreAddedWithoutAGap(t *testing.T) {
+	p, peer := newPod(t), newPod(t)
+	rules := Rules{Destinations: destinations(append(services(5000, 1000), peer.port(80)), nil, nil)}
+	must.NoError(t, p.table.Apply(rules))
+	p.client().during(t, peer.port(80), map[string]bool{"http": true}, func() {
+		for range 3 {
+			p.edit(t, func(c *nftables.Conn) {
+				outbound := chains(mode{})[0]
+				c.FlushChain(outbound.Chain)
+				i := slices.IndexFunc(outbound.rules, func(r rule) bool { return r.comment == "to HTTP Services" })
+				c.AddRule(&nftables.Rule{Table: table(), Chain: outbound.Chain, Exprs: outbound.rules[i].exprs})
+				for id := setRefused4; id < setCount; id++ {
+					c.DelSet(id.set())
+				}
+			})
+			table := p.restart(t)
+			must.NoError(t, errors.Join(table.Apply(rules), table.Verify(rules)))
+		}
+	})
+}
+
 func TestReadReturnsTheAppliedRules(t *testing.T) {
 	p := newPod(t)
 	many := services(12000, 1000)

@@ -16,6 +16,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/keypair"
@@ -65,13 +66,21 @@ func cart(endpoints ...*meshv1.Endpoint) *meshv1.Service {
 	}
 }
 
+var kinds = map[plan.Kind]string{
+	plan.HTTP: "HTTP", plan.TCP: "TCP", plan.PodIP: "pod", plan.Observed: "observed", plan.Refused: "refused",
+	plan.LoadBalancer: "balancer", plan.NodePort: "node port", plan.NodeIP: "node",
+}
+
+// summary omits refusals, endpoints, and the clusters that Envoy gets only on request.
 func summary(c plan.Change) []string {
 	var lines []string
 	for _, d := range c.Captured {
-		lines = append(lines, [...]string{"HTTP ", "TCP ", "pod "}[d.Kind]+d.Address.String())
+		if d.Kind != plan.Refused {
+			lines = append(lines, kinds[d.Kind]+" "+d.Address.String())
+		}
 	}
 	for _, r := range c.Resources.Changed {
-		if r.TypeURL != envoy.EndpointType {
+		if r.TypeURL != envoy.EndpointType && (!envoymesh.IsRequestable(r.Name.Name) || envoymesh.IsPreloaded(r)) {
 			lines = append(lines, r.String())
 		}
 	}
@@ -173,7 +182,7 @@ func TestAnEndpointChangeTouchesOnlyItsService(t *testing.T) {
 		return testing.AllocsPerRun(10, func() {
 			endpoint.Ready = !endpoint.GetReady()
 			update(t, p, plan.Registry, record(t, "shop/cart", cart(endpoint)))
-			if c := flush(t, p); len(c.Resources.Changed) != 1 || len(summary(c)) != 0 {
+			if c := flush(t, p); len(c.Resources.Changed) != 2 || len(summary(c)) != 0 {
 				t.Fatalf("changed %v, want only the endpoints", resource.NamesOf(c.Resources.Changed...))
 			}
 		})
@@ -188,8 +197,8 @@ func TestAScopeOutlivesItsDestination(t *testing.T) {
 	update(t, p, plan.Registry, service)
 	flush(t, p)
 	update(t, p, plan.Mesh, record(t, "mesh", &meshv1.Settings{}))
-	if c := flush(t, p); len(c.Released) != 2 || len(c.Resources.Removed) != 2 {
-		t.Errorf("released %v and removed %v, want both ports and the TCP cluster", c.Released, c.Resources.Removed)
+	if c := flush(t, p); len(c.Released) != 4 || len(c.Resources.Removed) != 4 {
+		t.Errorf("released %v and removed %v, want both ports, their refusals and their TCP clusters", c.Released, c.Resources.Removed)
 	}
 
 	restarted := plan.New(plan.Config{})
@@ -224,7 +233,9 @@ func TestAcceptedRequiresEveryResource(t *testing.T) {
 	flush(t, p)
 	all := [][]resource.Name{p.PodNeeds("s")}
 	for _, d := range p.Destinations() {
-		all = append(all, p.Needs(d))
+		if d.Kind != plan.Refused {
+			all = append(all, p.Needs(d))
+		}
 	}
 	var counts []int
 	for _, needs := range all {
@@ -235,7 +246,7 @@ func TestAcceptedRequiresEveryResource(t *testing.T) {
 			t.Errorf("Accepted does not follow the outcome of %v", needs)
 		}
 	}
-	if want := []int{9, 3, 2, 1}; !slices.Equal(counts, want) {
+	if want := []int{12, 3, 2, 1}; !slices.Equal(counts, want) {
 		t.Errorf("the pod and the destinations need %v, want lists of %v", all, want)
 	}
 
@@ -297,16 +308,59 @@ func TestEndpointsAreRenamedWithTheirIdentities(t *testing.T) {
 	flush(t, p)
 	update(t, p, plan.Registry, record(t, "shop/cart", cart(first, &meshv1.Endpoint{Ip: "10.0.0.2", Port: 80, Identity: identity, Ready: true})))
 	same := flush(t, p)
-	if len(same.Resources.Changed) != 1 || len(same.Resources.Removed) != 0 {
+	if len(same.Resources.Changed) != 2 || len(same.Resources.Removed) != 0 {
 		t.Fatalf("a pod with a known identity changed %v and removed %v", summary(same), same.Resources.Removed)
 	}
 	update(t, p, plan.Registry, record(t, "shop/cart", cart(first, &meshv1.Endpoint{Ip: "10.0.0.2", Port: 80, Identity: identity + "-v2", Ready: true})))
 	other := flush(t, p)
-	if want := resource.NamesOf(same.Resources.Changed...); !slices.Equal(other.Resources.Removed, want) || len(other.Resources.Changed) != 2 {
-		t.Errorf("a new identity changed %v and removed %v, want a new cluster and new endpoints in place of %v",
+	if want := resource.NamesOf(same.Resources.Changed...); !slices.Equal(other.Resources.Removed, want) || len(other.Resources.Changed) != 4 {
+		t.Errorf("a new identity changed %v and removed %v, want new clusters and endpoints in place of %v",
 			resource.NamesOf(other.Resources.Changed...), other.Resources.Removed, want)
 	}
 	if len(same.Updated) != 0 || len(other.Updated) != 1 {
 		t.Errorf("updated %v and then %v, want only the HTTP port after the new identity", same.Updated, other.Updated)
+	}
+}
+
+func TestDestinationsOfAServiceWithExternalAddresses(t *testing.T) {
+	elsewhere := &meshv1.Endpoint{Ip: "10.0.0.1", Port: 80, Ready: true, Node: "there"}
+	for name, test := range map[string]struct {
+		edit func(*meshv1.Service)
+		want string
+	}{
+		"with endpoints":    {func(*meshv1.Service) {}, "HTTP 10.96.0.1:80, balancer 192.0.2.1:80, node port 0.0.0.0:30080"},
+		"on demand":         {func(s *meshv1.Service) { s.HttpOnDemand = new(true) }, "TCP 10.96.0.1:80, balancer 192.0.2.1:80, node port 0.0.0.0:30080"},
+		"without endpoints": {func(s *meshv1.Service) { s.Ports[0].Endpoints = nil }, "HTTP 10.96.0.1:80, refused 10.96.0.1:80"},
+		"internalTrafficPolicy Local": {
+			func(s *meshv1.Service) { s.NodeLocal = true }, "HTTP 10.96.0.1:80, refused 10.96.0.1:80, balancer 192.0.2.1:80, node port 0.0.0.0:30080",
+		},
+		"outside the mesh": {func(s *meshv1.Service) { s.HasSelector = false }, ""},
+	} {
+		p, s := newPlanner(t), cart(elsewhere)
+		s.Ports, s.LoadBalancerIps = s.Ports[:1], []string{"192.0.2.1", "2001:db8::1"}
+		s.Ports[0].NodePort = 30080
+		test.edit(s)
+		update(t, p, plan.Registry, record(t, "shop/cart", s))
+		var got []string
+		for _, d := range flush(t, p).Captured {
+			got = append(got, kinds[d.Kind]+" "+d.Address.String())
+		}
+		if strings.Join(got, ", ") != test.want {
+			t.Errorf("%s: captured %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestALoadBalancerCannotTakeAClusterIP(t *testing.T) {
+	p, own := newPlanner(t), cart(&meshv1.Endpoint{Ip: "10.0.0.1", Port: 80, Ready: true})
+	update(t, p, plan.Registry, record(t, "shop/cart", own))
+	flush(t, p)
+	other := cart(&meshv1.Endpoint{Ip: "10.0.0.2", Port: 80, Ready: true})
+	other.Name, other.ClusterIps, other.LoadBalancerIps = "a", []string{"10.96.0.2"}, own.GetClusterIps()
+	update(t, p, plan.Registry, record(t, "shop/a", other))
+	for _, r := range flush(t, p).Resources.Changed {
+		if strings.Contains(r.Name.Name, "10.96.0.1") {
+			t.Errorf("the other Service changed %s", r.Name)
+		}
 	}
 }

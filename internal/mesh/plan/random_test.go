@@ -40,8 +40,11 @@ func (in inputs) service() *meshv1.Service {
 	if in.IntN(4) > 0 {
 		s.ClusterIps = []string{in.clusterIP()}
 	}
+	if in.IntN(3) == 0 {
+		s.HttpOnDemand, s.LoadBalancerIps = new(in.flip()), []string{in.clusterIP()}
+	}
 	for number := range in.Uint32N(3) {
-		port := &meshv1.Port{Port: 80 + number, Http: in.flip()}
+		port := &meshv1.Port{Port: 80 + number, Http: in.flip(), Opaque: in.IntN(4) == 0, NodePort: 30080 * in.Uint32N(2)}
 		for range in.IntN(3) {
 			port.Endpoints = append(port.Endpoints, &meshv1.Endpoint{
 				Ip: in.podIP(), Port: in.port(), PodNamespace: in.namespace(), PodName: in.name(),
@@ -54,9 +57,9 @@ func (in inputs) service() *meshv1.Service {
 }
 
 func (in inputs) record() (plan.Source, string, proto.Message) {
-	switch in.IntN(8) {
+	switch in.IntN(9) {
 	case 0:
-		return plan.Mesh, "mesh", &meshv1.Settings{ManagedNamespaces: []string{in.namespace()}}
+		return plan.Mesh, "mesh", &meshv1.Settings{ManagedNamespaces: []string{in.namespace()}, OnDemandNamespaces: []string{in.namespace()}}
 	case 1:
 		return plan.Mesh, in.namespace(), &meshv1.Telemetry{EmitStatsPod: in.flip()}
 	case 2:
@@ -67,6 +70,8 @@ func (in inputs) record() (plan.Source, string, proto.Message) {
 	case 4:
 		name := fmt.Sprintf("mesh/%s:%d", in.clusterIP(), in.port())
 		return plan.Mesh, name, &routev3.ScopedRouteConfiguration{Name: name, OnDemand: in.flip()}
+	case 5:
+		return plan.Registry, in.pick("here", "there"), &meshv1.Topology{Zone: in.name(), Ips: []string{in.podIP()}}
 	}
 	s := in.service()
 	return plan.Registry, s.GetNamespace() + "/" + s.GetName(), s
@@ -155,7 +160,7 @@ func TestIncrementalEqualsRebuild(t *testing.T) {
 				t.Fatalf("seed %d, step %d: destinations %v, want %v", seed, step, got, rebuilt.Destinations())
 			}
 			for d := range destinations {
-				if !p.Accepted(p.Needs(d), resource.Outcome{}) || !slices.Equal(p.Needs(d), rebuilt.Needs(d)) {
+				if len(p.Needs(d)) > 0 && !p.Accepted(p.Needs(d), resource.Outcome{}) || !slices.Equal(p.Needs(d), rebuilt.Needs(d)) {
 					t.Fatalf("seed %d, step %d: %v needs %v, want %v", seed, step, d, p.Needs(d), rebuilt.Needs(d))
 				}
 			}

@@ -213,6 +213,7 @@ func TestAccessPolicyEditsEndOnlyTheConnectionsOfRemovedGrants(t *testing.T) {
 	// Envoy counts a chain as draining once its workers have the new listener, which follows the runtime.
 	draining := func(n int) {
 		t.Helper()
+		n *= 2 // the relay has the same chains
 		wait.For(t, "filter chains drain", func() error {
 			if got := r.stat("listener_manager.total_filter_chains_draining"); got != n {
 				return fmt.Errorf("%d filter chains are draining, want %d", got, n)

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
@@ -46,7 +47,7 @@ func TestChangesOfAServiceTakeEffect(t *testing.T) {
 	cart := r.service("cart", isHTTP)
 	r.sync()
 	c := from.client(t, false)
-	c.expect(http.StatusServiceUnavailable, http.MethodGet, cart.address, "")
+	must.NoError(t, from.isRefused(t, cart.address))
 
 	r.setEndpoints(cart, to.endpoint(echoPort))
 	r.sync()
@@ -144,31 +145,32 @@ func TestUnsentRequestsAreRetried(t *testing.T) {
 	}
 }
 
-func TestOnlyIdempotentRequestsAreRepeatedAfterAReset(t *testing.T) {
+// A request that makes its server drop the connection may have crashed it.
+func TestADroppedRequestIsRepeatedOnceIfItIsIdempotent(t *testing.T) {
 	r := newRig(t, plan.Config{})
-	from, to := r.pod("web", "front"), r.pod("shop", "cart")
-	listener := to.Listen(t, ":9000")
-	cart := r.service("cart", isHTTP, to.endpoint(9000))
+	from := r.pod("web", "front")
+	var attempts atomic.Int32
+	crashing := func(pods ...*pod) (endpoints []*meshv1.Endpoint) {
+		for _, p := range pods {
+			server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+				attempts.Add(1)
+				panic(http.ErrAbortHandler)
+			})}
+			listener := p.Listen(t, ":9000")
+			go func() { _ = server.Serve(listener) }() // ends with the listener
+			endpoints = append(endpoints, p.endpoint(9000))
+		}
+		return endpoints
+	}
+	meshed := r.service("meshed", isHTTP, crashing(r.pod("shop", "a"), r.pod("shop", "b"), r.pod("shop", "c"))...)
+	plain := r.service("plain", isHTTP, crashing(r.plainPod("shop", "d"), r.plainPod("shop", "e"), r.plainPod("shop", "f"))...)
 	r.sync()
-	for method, want := range map[string]int{http.MethodGet: http.StatusOK, http.MethodPost: http.StatusServiceUnavailable} {
-		c := from.dial(t, cart.address)
-		c.send(method + " / HTTP/1.1\r\nHost: cart\r\nContent-Length: 0\r\n\r\n")
-		drop := func() {
-			app := accept(t, listener)
-			app.head()
-			must.NoError(r.t, app.Close())
-		}
-		drop()
-		if want == http.StatusOK {
-			for range 3 { // a server that stops closes all its connections
-				drop()
+	for _, s := range []service{meshed, plain} {
+		for method, want := range map[string]int32{http.MethodGet: 2, http.MethodPost: 1} {
+			from.client(t, false).expect(http.StatusServiceUnavailable, method, s.address, "")
+			if got := attempts.Swap(0); got != want {
+				t.Errorf("%s to the Service %s ran %d times, want %d", method, s.GetName(), got, want)
 			}
-			app := accept(t, listener)
-			app.head()
-			app.send("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
-		}
-		if got := c.response(); got.status != want {
-			t.Errorf("%s: status %d, want %d", method, got.status, want)
 		}
 	}
 }

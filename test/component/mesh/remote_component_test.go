@@ -88,13 +88,7 @@ func TestRetriesReachAnotherCluster(t *testing.T) {
 	cart.NodeLocal = true
 	r.setEndpoints(cart)
 	r.sync()
-	c := from.client(t, false)
-	wait.For(t, "requests stay local", func() error {
-		if got, err := c.try(http.MethodGet, cart.address, ""); got.status != http.StatusServiceUnavailable {
-			return fmt.Errorf("with internalTrafficPolicy Local: status %d, error %w", got.status, err)
-		}
-		return nil
-	})
+	must.NoError(t, from.isRefused(t, cart.address))
 }
 
 // The slot is not 0, so the rules redirect each connection to port 18008.

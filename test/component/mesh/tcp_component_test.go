@@ -22,19 +22,18 @@ func TestTCPServerSpeaksFirstAndEachSideClosesAlone(t *testing.T) {
 		from     *pod
 		address  string
 		listener net.Listener
-		source   *pod // whose address the application sees
 	}{
-		"Service":               {from, db.address, meshed, to},
-		"the pod's own Service": {to, db.address, meshed, to},
-		"pod IP":                {from, to.address(3306), meshed, to},
-		"unenrolled endpoint":   {from, old.address, unmeshed, from},
+		"Service":               {from, db.address, meshed},
+		"the pod's own Service": {to, db.address, meshed},
+		"pod IP":                {from, to.address(3306), meshed},
+		"unenrolled endpoint":   {from, old.address, unmeshed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, clientFirst := range []bool{true, false} {
 				c := test.from.dial(t, test.address)
 				app := accept(t, test.listener)
-				if got := app.RemoteAddr().String(); !strings.HasPrefix(got, test.source.IP.String()+":") {
-					t.Errorf("the application sees %s, want %s", got, test.source.IP)
+				if got := app.RemoteAddr().String(); !strings.HasPrefix(got, test.from.IP.String()+":") {
+					t.Errorf("the application sees %s, want %s", got, test.from.IP)
 				}
 				app.send("greeting")
 				c.receive("greeting")
@@ -71,17 +70,18 @@ func TestEnvoysOwnPortsDoNotLoop(t *testing.T) {
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	r.sync()
-	for _, port := range []uint16{18001, 18002, 18003, 18008} {
+	for _, port := range []uint16{18001, 18002, 18003, 18004, 18008} {
 		from.dial(t, to.address(port)).ends()
 	}
 	must.NoError(r.t, from.table.Delete()) // its rules refuse direct connections before they reach Envoy
 	from.client(t, false).expect(http.StatusNotFound, http.MethodGet, "127.0.0.1:18001", "")
 	from.dial(t, "127.0.0.1:18002").ends()
 	from.dial(t, "127.0.0.1:18003").ends()
+	from.dial(t, "127.0.0.1:18004").ends()
 	if n := r.stat("cluster.aether-application.upstream_cx_total"); n != 0 {
 		t.Errorf("Envoy opened %d connections inside a pod", n)
 	}
-	if n := r.stat("listener.inbound.no_filter_chain_match"); n != 4 {
-		t.Errorf("the inbound listener refused %d connections, want 4", n)
+	if n := r.stat("listener.inbound.no_filter_chain_match"); n != 5 {
+		t.Errorf("the inbound listener refused %d connections, want 5", n)
 	}
 }

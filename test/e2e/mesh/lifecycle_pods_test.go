@@ -47,7 +47,7 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 	r.awaitMeshed("True")
 	r.awaitCaller(client, web, r.identity("client"))
 	r.awaitRefusal(outside.from("client"), web)
-	additions := []string{"table inet aether {", "table inet aether_return {", "lookup 133", "table 133", "tcp_tw_reuse:1"}
+	additions := []string{"table inet aether {", "table inet aether_return {", "lookup 6888", "table 6888", "tcp_tw_reuse:1"}
 	r.awaitNetwork("client", fmt.Sprintf("with %q", additions), func(state string) bool {
 		return !slices.ContainsFunc(additions, func(addition string) bool { return !strings.Contains(state, addition) })
 	})
@@ -78,8 +78,8 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 
 // showNetwork prints the nftables rules, and the routing rules, routes and sysctl that the agent changes.
 const showNetwork = `nft list ruleset
-ip rule show table 133
-ip route show table all | sed -n '/ table 133 /p'
+ip rule show table 6888
+ip route show table all | sed -n '/ table 6888 /p'
 grep -H . /proc/sys/net/ipv4/tcp_tw_reuse`
 
 // awaitOriginalNetwork waits until nothing of the mesh remains in the network namespace of an application's pod.

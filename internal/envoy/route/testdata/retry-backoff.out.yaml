@@ -19,7 +19,8 @@ route:
     retriable_headers:
     - name: proxy-connection
       string_match:
-        exact: "true"
+        safe_regex:
+          regex: true|dropped
     retry_back_off:
       base_interval: 0.100s
       max_interval: 0.100s
