@@ -79,6 +79,7 @@ nav:
       - Mesh:
           - guides/mesh-access.md
           - guides/mesh-routes.md
+          - guides/mesh-http.md
           - guides/spire.md
           - guides/multi-cluster.md
       - Installation:

@@ -378,7 +378,12 @@ func (r *rig) deletion(t *testing.T) {
 	r.await(t, "the deletion", func() error { return expect(r.pods()["client"].Condition, lifecycle.Condition{}) })
 	must.NoError(t, callAs("client", clientIn(pod, false), serviceAddress()))
 	funcs, args := r.plugin(t, "client", pod, timeout)
-	must.NoError(t, funcs.Del(args))
+	caller := onOneConnection(t, r.web)
+	must.Get(get(caller, addressOf(pod, probePort)))(t)
+	must.NoError(t, errors.Join(funcs.Del(args), pod.Disconnect()))
+	if _, err := get(caller, addressOf(pod, probePort)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("a connection to the deleted pod returned %v, want it closed", err)
+	}
 	released(pod)
 	r.await(t, "the pod to be forgotten", func() error { return expect(r.pods()["client"].UID, "") })
 }
