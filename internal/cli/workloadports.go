@@ -63,17 +63,44 @@ func (v *meshView) readController(ctx context.Context, i *instance) (warnings []
 
 // ports returns the ports of the Services that select a pod.
 func (v meshView) ports(p *corev1.Pod) (out []workloadPort) {
+	var targets []int32
+	opaque := map[int32]bool{}
+	parsedBy := map[int32]string{} // the Service that makes a target port HTTP for all callers
 	for _, s := range v.services[p.Namespace] {
 		if !labels.ValidatedSetSelector(s.Spec.Selector).Matches(labels.Set(p.Labels)) {
 			continue
 		}
 		for n := range s.Spec.Ports {
 			if port := &s.Spec.Ports[n]; mesh.IsTCP(port) {
-				out = append(out, v.describePort(s, port))
+				described, target := v.describePort(s, port), targetPort(p, port)
+				if out, targets = append(out, described), append(targets, target); described.CarriedAs == "HTTP" && mesh.DeclaresHTTP(port) {
+					parsedBy[target] = cmp.Or(parsedBy[target], s.Name)
+				}
+				if mesh.DeclaresOpaque(port) && s.Spec.ClusterIP != corev1.ClusterIPNone {
+					opaque[target] = true
+				}
 			}
 		}
 	}
+	for n, target := range targets {
+		if by := parsedBy[target]; by != "" && target != 0 && !opaque[target] && out[n].CarriedAs == "TCP" {
+			out[n].Message = "the server's node still parses HTTP, because Service " + by + " has the same target port; " + out[n].Message
+		}
+	}
 	return out
+}
+
+// targetPort returns the pod's port for a Service port, or 0 if the pod has no port of that name.
+func targetPort(p *corev1.Pod, port *corev1.ServicePort) int32 {
+	if port.TargetPort.StrVal == "" {
+		return cmp.Or(port.TargetPort.IntVal, port.Port)
+	}
+	for _, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
+		if n := slices.IndexFunc(c.Ports, func(own corev1.ContainerPort) bool { return own.Name == port.TargetPort.StrVal }); n >= 0 {
+			return c.Ports[n].ContainerPort
+		}
+	}
+	return 0
 }
 
 // describePort decides as the agents do. It takes each unknown fact to favor TCP, so a result of HTTP is certain.
@@ -166,7 +193,7 @@ func portTable(w io.Writer, list []workload, withNamespace bool) {
 	fmt.Fprintln(w)
 	row(w, []string{"NAMESPACE", "SERVICE", "PORT", "CARRIED AS", "WHY"}[first:]...)
 	for _, p := range slices.SortedFunc(maps.Keys(distinct), func(a, b namespacedPort) int {
-		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port))
+		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Message, b.Message))
 	}) {
 		row(w, []string{p.namespace, p.Service, strconv.Itoa(int(p.Port)), p.CarriedAs, p.Reason + ": " + p.Message}[first:]...)
 	}

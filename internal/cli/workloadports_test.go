@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
@@ -39,6 +40,12 @@ func TestWorkloadPorts(t *testing.T) {
 	undeclared := func(f *facts) { f.service.Spec.Ports[0].Name = "db" }
 	collector := func(f *facts) { f.config.System.OTelEndpoint = "collector:4317" }
 	noController := func(f *facts) { f.unreadable = true }
+	sharedWith := func(name string) func(*facts) {
+		return func(f *facts) {
+			f.pod.Spec.Containers = []corev1.Container{{Ports: []corev1.ContainerPort{{Name: "own", ContainerPort: 80}}}}
+			f.service.Spec.Ports = append(f.service.Spec.Ports, corev1.ServicePort{Name: name, Port: 81, TargetPort: intstr.FromString("own")})
+		}
+	}
 	for name, c := range map[string]struct {
 		edits edits
 		want  string // the start of the description; empty if the pod has no port
@@ -60,6 +67,8 @@ func TestWorkloadPorts(t *testing.T) {
 		"no controller, other":    {edits{noController, undeclared}, "unknown Unknown: TCP unless a route names"},
 		"no namespace labels":     {edits{func(f *facts) { f.labels = nil }}, "unknown Unknown: the port declares HTTP, but the namespace's label"},
 		"no settings":             {edits{func(f *facts) { f.settings = nil }}, "unknown Unknown: the port declares HTTP, but the Helm value"},
+		"a shared target":         {edits{undeclared, sharedWith("http")}, "TCP NotDeclared: the server's node still parses HTTP, because Service web"},
+		"a shared target as TCP":  {edits{func(f *facts) { f.service.Spec.Ports[0].Name = "tcp" }, sharedWith("http")}, "TCP NotDeclared: neither"},
 		"UDP":                     {edits{func(f *facts) { f.service.Spec.Ports[0].Protocol = corev1.ProtocolUDP }}, ""},
 		"not selected":            {edits{func(f *facts) { f.pod.Labels = nil }}, ""},
 		"not meshed":              {edits{func(f *facts) { f.pod.Status.Conditions = nil }}, ""},

@@ -169,10 +169,13 @@ func (c *conn) readChains(s *state) error {
 	}
 	comments := map[string][]string{}
 	for _, have := range found {
-		if comments[have.Name], err = c.comments(have); err != nil {
+		rules, err := c.nft.GetRules(table(), have)
+		if err != nil {
 			return err
 		}
-		for _, comment := range comments[have.Name] {
+		for _, r := range rules {
+			comment, _ := userdata.GetString(r.UserData, userdata.TypeComment)
+			comments[have.Name] = append(comments[have.Name], comment)
 			s.note(comment)
 		}
 	}
@@ -180,7 +183,7 @@ func (c *conn) readChains(s *state) error {
 	s.intact, s.hasRules = s.intact && len(found) == len(wanted), true
 	for _, want := range wanted {
 		s.intact = s.intact && slices.ContainsFunc(found, want.isDefinedAs)
-		s.hasRules = s.hasRules && want.hasComments(comments[want.Name])
+		s.hasRules = s.hasRules && slices.EqualFunc(comments[want.Name], want.rules, func(comment string, r rule) bool { return comment == r.comment })
 	}
 	return nil
 }
@@ -188,20 +191,6 @@ func (c *conn) readChains(s *state) error {
 func (c *conn) chainsOf(t *nftables.Table) ([]*nftables.Chain, error) {
 	found, err := c.nft.ListChainsOfTableFamily(t.Family)
 	return slices.DeleteFunc(found, func(have *nftables.Chain) bool { return have.Table.Name != t.Name }), err
-}
-
-// comments returns the comments of a chain's rules.
-func (c *conn) comments(ch *nftables.Chain) (comments []string, err error) {
-	rules, err := c.nft.GetRules(ch.Table, ch)
-	for _, r := range rules {
-		comment, _ := userdata.GetString(r.UserData, userdata.TypeComment)
-		comments = append(comments, comment)
-	}
-	return comments, err
-}
-
-func (ch chain) hasComments(comments []string) bool {
-	return slices.EqualFunc(comments, ch.rules, func(comment string, r rule) bool { return comment == r.comment })
 }
 
 func (ch chain) isDefinedAs(have *nftables.Chain) bool {

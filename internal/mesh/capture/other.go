@@ -14,10 +14,9 @@ func dial(netns.Namespace) (*conn, error)          { return nil, errors.ErrUnsup
 func (*conn) withDeadline(func(*conn) error) error { return errors.ErrUnsupported }
 func (*conn) read() (state, error)                 { return state{}, errors.ErrUnsupported }
 func (*conn) write(state, content) error           { return errors.ErrUnsupported }
-func (*conn) hasReturnChain() (bool, error)        { return false, errors.ErrUnsupported }
-func (*conn) writeReturnChain() error              { return errors.ErrUnsupported }
+func (*conn) writeReturnTable() (bool, error)      { return false, errors.ErrUnsupported }
 func (*conn) addReturnRoutes(bool) error           { return errors.ErrUnsupported }
-func (*conn) enablePortReuse() error               { return errors.ErrUnsupported }
+func (*conn) prepare() error                       { return errors.ErrUnsupported }
 func (*conn) undisturbed() (bool, error)           { return false, errors.ErrUnsupported }
 func (*conn) delete() error                        { return errors.ErrUnsupported }
 func (*conn) close() error                         { return nil }

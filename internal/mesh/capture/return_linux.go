@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,13 +10,14 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/model/mesh"
 )
 
 // Envoy connects to the application from the caller's address, so the replies would leave the pod. The return
 // path marks them, and a routing rule delivers marked packets locally (ADR 0070).
 
-// returnMark marks those connections and their replies, and is the number of the routing table.
+// returnMark marks those replies. It is also the number of their tracking zone and of their routing table.
 const returnMark = mesh.SocketMark + 1
 
 // returnTable is separate because the agent of 0.2.0 recreates a table that has an unknown chain. It also
@@ -29,55 +31,63 @@ func reuseMarker() *nftables.Chain {
 	return &nftables.Chain{Table: returnTable(), Name: "tcp_tw_reuse_was_2"}
 }
 
+const directionOriginal, directionReply = 0, 1
+
+// returnChain runs late, so that the application's own rules cannot change the mark.
 func returnChain() chain {
-	const original, reply = 0, 1
-	ch := baseChain("replies", nftables.ChainTypeRoute, nftables.ChainHookOutput, nftables.ChainPriorityMangle)
+	ch := baseChain("replies", nftables.ChainTypeRoute, nftables.ChainHookOutput, nftables.ChainPriorityRef(200))
 	ch.Table = returnTable()
-	direction := func(d byte) []expr.Any { return is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: firstWord}, []byte{d}) }
-	mark := &expr.Immediate{Register: firstWord, Data: native32(returnMark)}
-	return chain{ch, []rule{
-		newRule("from Envoy to the application",
-			meta(expr.MetaKeyMARK, native32(mesh.SocketMark)), meta(expr.MetaKeyOIF, native32(loopbackIndex)), direction(original),
-			[]expr.Any{mark, &expr.Ct{Key: expr.CtKeyMARK, Register: firstWord, SourceRegister: true}}),
-		newRule("from the application to Envoy",
-			is(&expr.Ct{Key: expr.CtKeyMARK, Register: firstWord}, native32(returnMark)), direction(reply),
-			[]expr.Any{mark, &expr.Meta{Key: expr.MetaKeyMARK, Register: firstWord, SourceRegister: true}}),
-	}}
+	return chain{ch, []rule{newRule("from the application to Envoy",
+		is(&expr.Ct{Key: expr.CtKeyZONE, Register: firstWord}, binary.NativeEndian.AppendUint16(nil, returnMark)),
+		is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: firstWord}, []byte{directionReply}),
+		[]expr.Any{&expr.Immediate{Register: firstWord, Data: native32(returnMark)}, &expr.Meta{Key: expr.MetaKeyMARK, Register: firstWord, SourceRegister: true}},
+	)}}
 }
 
-// hasReturnChain reports whether the chain is as defined.
-func (c *conn) hasReturnChain() (bool, error) {
-	want := returnChain()
-	found, err := c.chainsOf(want.Table)
-	if err != nil || !slices.ContainsFunc(found, want.isDefinedAs) {
+// writeReturnTable creates the table or replaces its rules, and reports whether it existed.
+func (c *conn) writeReturnTable() (existed bool, err error) {
+	own, err := c.namespace.Addresses()
+	if err != nil {
 		return false, err
 	}
-	comments, err := c.comments(want.Chain)
-	return want.hasComments(comments), err
-}
-
-// writeReturnChain creates the chain, or replaces its rules.
-func (c *conn) writeReturnChain() error {
-	ch := returnChain()
-	c.nft.AddTable(ch.Table)
-	c.nft.AddChain(ch.Chain)
-	c.nft.FlushChain(ch.Chain)
-	c.addRules(ch)
-	return c.commit()
+	found, err := c.find(returnTable())
+	if err != nil {
+		return false, err
+	}
+	replies := returnChain()
+	c.nft.AddTable(returnTable())
+	c.nft.AddChain(zoneChain())
+	c.nft.FlushChain(c.nft.AddChain(replies.Chain))
+	c.addRules(replies)
+	if err := c.commit(); err != nil {
+		return false, err
+	}
+	return found != nil, c.writeZoneRules(own)
 }
 
 // addReturnRoutes adds the routes and routing rules that are missing.
 func (c *conn) addReturnRoutes(ipv6 bool) error {
 	return c.namespace.Do(func() error {
-		err := changeReturnRoute(unix.AF_INET, true)
+		err := addReturnRoute(unix.AF_INET)
 		if err == nil && ipv6 {
 			// A pod that sets the sysctl disable_ipv6 cannot have the route, and does not need it.
-			if err = changeReturnRoute(unix.AF_INET6, true); errors.Is(err, unix.EACCES) {
+			if err = addReturnRoute(unix.AF_INET6); errors.Is(err, unix.EACCES) {
 				return nil
 			}
 		}
 		return err
 	})
+}
+
+// prepare takes the steps that a pod needs only once, and without which most of its connections work.
+func (c *conn) prepare() error {
+	return errors.Join(c.enablePortReuse(), c.namespace.Do(func() error {
+		err := trackAccepted(unix.AF_INET)
+		if err == nil && netns.KernelHasIPv6() {
+			err = trackAccepted(unix.AF_INET6)
+		}
+		return err
+	}))
 }
 
 // enablePortReuse lets new connections use the ports of those in TIME_WAIT. Linux does that by default only
@@ -112,7 +122,7 @@ func (c *conn) deleteReturnPath() error {
 		}
 	}
 	if err := c.namespace.Do(func() error {
-		return errors.Join(changeReturnRoute(unix.AF_INET, false), changeReturnRoute(unix.AF_INET6, false))
+		return errors.Join(deleteReturnRoute(unix.AF_INET), deleteReturnRoute(unix.AF_INET6))
 	}); err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"aether.io/aether/internal/model/mesh"
@@ -44,14 +46,15 @@ func TestTheReturnPathIsAddedRepairedAndRemoved(t *testing.T) {
 		p.asEnvoy(caller.IP, deadline).expect(t, p.port(80), "app")
 		p.asEnvoy(caller6, deadline).expect(t, netip.AddrPortFrom(own6, 80), "app")
 	}
-	must.NoError(t, errors.Join(p.table.Apply(rules), p.table.PortReuseError()))
+	must.NoError(t, errors.Join(p.table.Apply(rules), p.table.Warning()))
 	works()
 	p.expectReuse(t, reuseAll)
 
 	for _, damage := range []func(){
 		func() {},
-		func() { must.NoError(t, p.Do(func() error { return changeReturnRoute(unix.AF_INET, false) })) },
+		func() { must.NoError(t, p.Do(func() error { return deleteReturnRoute(unix.AF_INET) })) },
 		func() { p.edit(t, func(c *nftables.Conn) { c.FlushChain(returnChain().Chain) }) },
+		func() { p.edit(t, func(c *nftables.Conn) { c.FlushChain(zoneChain()) }) },
 	} {
 		damage()
 		_, err := p.table.Repair(rules)
@@ -83,4 +86,66 @@ func TestAPodsOwnPortReuseSettingStays(t *testing.T) {
 		must.NoError(t, p.table.Delete())
 		p.expectReuse(t, own)
 	}
+}
+
+func TestEnvoyMayChooseThePortOfAPlaintextConnection(t *testing.T) {
+	p, caller := newPod(t), newPod(t)
+	own6, caller6 := p.addIPv6(t, "fd00::31"), caller.addIPv6(t, "fd00::32")
+	var open []net.Conn
+	connect := func(c client, port uint16) {
+		t.Helper()
+		for from, to := range map[netip.Addr]netip.Addr{caller.IP: p.IP, caller6: own6} {
+			c.dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, port))
+			open = append(open, c.expect(t, netip.AddrPortFrom(to, 80), "app"))
+		}
+	}
+	envoy := p.asEnvoy(caller.IP, deadline)
+	connect(caller.client(), 40000) // idle from before the table
+	must.NoError(t, errors.Join(p.table.Apply(Rules{IPv6: true}), p.table.Warning()))
+	connect(envoy, 40000)
+	connect(caller.client(), 40001)
+	connect(envoy, 40001)
+	connect(envoy, 40002)
+	connect(caller.client(), 40002)
+	expectAlive(t, open...)
+
+	// The Envoy of 0.2.0 connects from the pod's own address, and its agent has no return path.
+	p.edit(t, func(c *nftables.Conn) { c.DelTable(returnTable()) })
+	old := p.client().withOption(unix.SO_MARK, mesh.SocketMark).expect(t, p.port(80), "app")
+	must.NoError(t, p.restart(t).Apply(Rules{IPv6: true}))
+	expectAlive(t, old)
+}
+
+// VPN clients and firewalls in a pod make changes like these.
+func TestRepliesReturnDespiteThePodsOwnRules(t *testing.T) {
+	p, caller := newPod(t), newPod(t)
+	must.NoError(t, p.table.Apply(Rules{}))
+	p.edit(t, func(c *nftables.Conn) {
+		ch := baseChain("marks", nftables.ChainTypeRoute, nftables.ChainHookOutput, nftables.ChainPriorityMangle)
+		ch.Table = c.AddTable(&nftables.Table{Family: nftables.TableFamilyINet, Name: "own"})
+		c.AddRule(&nftables.Rule{Table: ch.Table, Chain: c.AddChain(ch), Exprs: []expr.Any{
+			&expr.Immediate{Register: firstWord, Data: native32(7)},
+			&expr.Ct{Key: expr.CtKeyMARK, Register: firstWord, SourceRegister: true}, &expr.Meta{Key: expr.MetaKeyMARK, Register: firstWord, SourceRegister: true},
+		}})
+	})
+	addRule := func(priority int) {
+		t.Helper()
+		rule := netlink.NewRule()
+		rule.Priority, rule.Table = priority, unix.RT_TABLE_MAIN
+		must.NoError(t, p.Do(func() error { return netlink.RuleAdd(rule) }))
+	}
+	addRule(100)
+	p.asEnvoy(caller.IP, deadline).expect(t, p.port(80), "app")
+
+	addRule(-1) // without a priority
+	must.Get(p.table.Repair(Rules{}))(t)
+	p.asEnvoy(caller.IP, deadline).expect(t, p.port(80), "app")
+
+	must.NoError(t, errors.Join(p.table.Delete(), p.Do(func() error {
+		rules, err := netlink.RuleList(unix.AF_INET)
+		if len(rules) != 5 {
+			t.Errorf("want the three default rules and the pod's own, got %v", rules)
+		}
+		return err
+	})))
 }

@@ -3,63 +3,88 @@ package capture
 import (
 	"errors"
 	"fmt"
+	"net"
+	"slices"
 
-	"github.com/mdlayher/netlink"
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
 
-// returnPriority precedes the rules of an application, such as a VPN client, that routes the pod's traffic.
-const returnPriority = 1
-
-// changeReturnRoute adds or deletes the following in the calling thread's namespace. It can be repeated.
+// The functions in this file act on the network namespace of the calling thread. They manage the equivalent of:
 //
 //	ip route add local default dev lo table 6888
-//	ip rule add priority 1 fwmark 0x1ae8 lookup 6888
-func changeReturnRoute(family byte, add bool) error {
-	conn, err := netlink.Dial(unix.NETLINK_ROUTE, nil)
-	if err != nil {
-		return err
+//	ip rule add priority 50 fwmark 0x1ae8 lookup 6888
+
+// returnPriority precedes the priorities that VPN clients usually choose. It leaves room for rules without a
+// priority, which Linux puts before all others, and which would change their order at 0.
+const returnPriority = 50
+
+func returnRoute(family int) *netlink.Route {
+	all := &net.IPNet{IP: net.IPv6zero, Mask: net.CIDRMask(0, 128)}
+	if family == unix.AF_INET {
+		all = &net.IPNet{IP: net.IPv4zero, Mask: net.CIDRMask(0, 32)}
 	}
-	defer func() { _ = conn.Close() }()
-	for _, m := range []struct {
-		name        string
-		add, delete netlink.HeaderType
-		header      [unix.SizeofRtMsg]byte // a fib_rule_hdr has the size and the layout of an rtmsg
-		attributes  []netlink.Attribute
-	}{
-		{
-			"route", unix.RTM_NEWROUTE, unix.RTM_DELROUTE,
-			[unix.SizeofRtMsg]byte{0: family, 5: unix.RTPROT_BOOT, 6: unix.RT_SCOPE_HOST, 7: unix.RTN_LOCAL},
-			[]netlink.Attribute{{Type: unix.RTA_TABLE, Data: native32(returnMark)}, {Type: unix.RTA_OIF, Data: native32(loopbackIndex)}},
-		},
-		{
-			"routing rule", unix.RTM_NEWRULE, unix.RTM_DELRULE,
-			[unix.SizeofRtMsg]byte{0: family, 7: unix.FR_ACT_TO_TBL},
-			[]netlink.Attribute{
-				{Type: unix.FRA_TABLE, Data: native32(returnMark)}, {Type: unix.FRA_FWMARK, Data: native32(returnMark)},
-				{Type: unix.FRA_PRIORITY, Data: native32(returnPriority)},
-			},
-		},
-	} {
-		header := netlink.Header{Type: m.delete, Flags: netlink.Request | netlink.Acknowledge}
-		if add {
-			header.Type, header.Flags = m.add, header.Flags|netlink.Create|netlink.Excl
+	return &netlink.Route{Dst: all, Type: unix.RTN_LOCAL, Scope: netlink.SCOPE_HOST, LinkIndex: loopbackIndex, Table: returnMark}
+}
+
+func returnRule(family, priority int) *netlink.Rule {
+	r := netlink.NewRule()
+	r.Family, r.Priority, r.Mark, r.Table = family, priority, returnMark, returnMark
+	return r
+}
+
+func isReturnRule(r netlink.Rule) bool { return r.Mark == returnMark && r.Table == returnMark }
+
+// addReturnRoute adds what is missing, and moves the rule before those that the application has added.
+func addReturnRoute(family int) error {
+	if err := netlink.RouteAdd(returnRoute(family)); err != nil && !errors.Is(err, unix.EEXIST) {
+		return fmt.Errorf("add the route for replies to Envoy: %w", err)
+	}
+	rules, err := netlink.RuleList(family)
+	if err != nil {
+		return fmt.Errorf("list the routing rules: %w", err)
+	}
+	priority := returnPriority
+	for _, r := range rules {
+		if r.Priority > 0 && !isReturnRule(r) { // nothing can precede priority 0
+			priority = min(priority, r.Priority-1)
 		}
-		attributes, err := netlink.MarshalAttributes(m.attributes)
-		if err == nil {
-			_, err = conn.Execute(netlink.Message{Header: header, Data: append(m.header[:], attributes...)})
+	}
+	if slices.ContainsFunc(rules, func(r netlink.Rule) bool { return isReturnRule(r) && r.Priority <= priority }) {
+		return nil
+	}
+	if err := netlink.RuleAdd(returnRule(family, priority)); err != nil {
+		return fmt.Errorf("add the routing rule for replies to Envoy: %w", err)
+	}
+	return deleteReturnRules(family, rules)
+}
+
+func deleteReturnRules(family int, rules []netlink.Rule) error {
+	for _, r := range rules {
+		if !isReturnRule(r) {
+			continue
 		}
-		if err != nil && !isDone(err, add) {
-			return fmt.Errorf("change the %s for replies to Envoy: %w", m.name, err)
+		if err := netlink.RuleDel(returnRule(family, r.Priority)); err != nil {
+			return fmt.Errorf("delete the routing rule for replies to Envoy: %w", err)
 		}
 	}
 	return nil
 }
 
-// isDone reports whether an error means that there was nothing to add or to delete.
-func isDone(err error, add bool) bool {
-	if add {
-		return errors.Is(err, unix.EEXIST)
+// deleteReturnRoute can be repeated.
+func deleteReturnRoute(family int) error {
+	rules, err := netlink.RuleList(family)
+	if errors.Is(err, unix.EAFNOSUPPORT) {
+		return nil
 	}
-	return errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ESRCH) || errors.Is(err, unix.EAFNOSUPPORT) || errors.Is(err, unix.EOPNOTSUPP)
+	if err == nil {
+		err = deleteReturnRules(family, rules)
+	}
+	if err != nil {
+		return err
+	}
+	if err := netlink.RouteDel(returnRoute(family)); err != nil && !errors.Is(err, unix.ESRCH) && !errors.Is(err, unix.EOPNOTSUPP) {
+		return fmt.Errorf("delete the route for replies to Envoy: %w", err)
+	}
+	return nil
 }

@@ -24,7 +24,7 @@ type Table struct {
 	applied   *content // the kernel's state; nil if unknown
 	// confirmed means that applied was read back, and that the connection has not read since.
 	confirmed bool
-	reuseErr  error
+	warning   error
 }
 
 // state is the result of reading a table from the kernel.
@@ -90,11 +90,10 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 			return err
 		}
 		// The return path comes first, because the rules may switch to an Envoy that needs it.
-		hadReturn, err := t.repairReturnPath(c, r.IPv6)
-		if err != nil {
+		if err := t.writeReturnPath(c, r.IPv6); err != nil {
 			return err
 		}
-		differed = !have.matches(want) || !hadReturn
+		differed = !have.matches(want)
 		// Rules are compared by their comments. Another version may have written different
 		// expressions under the same comments, so adoption replaces the rules.
 		have.hasRules = have.hasRules && t.applied != nil
@@ -106,22 +105,20 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 	return differed, err
 }
 
-// repairReturnPath reports whether the chain of the return path was correct.
-func (t *Table) repairReturnPath(c *conn, ipv6 bool) (had bool, err error) {
-	if had, err = c.hasReturnChain(); err == nil && (!had || t.applied == nil) {
-		err = c.writeReturnChain()
-	}
+func (t *Table) writeReturnPath(c *conn, ipv6 bool) error {
+	existed, err := c.writeReturnTable()
 	if err != nil {
-		return had, err
+		return err
 	}
-	if !had {
-		t.reuseErr = c.enablePortReuse()
+	if !existed {
+		t.warning = c.prepare()
 	}
-	return had, c.addReturnRoutes(ipv6)
+	return c.addReturnRoutes(ipv6)
 }
 
-// PortReuseError returns why the sysctl tcp_tw_reuse could not be set. The pod works without it.
-func (t *Table) PortReuseError() error { return t.reuseErr }
+// Warning returns why the sysctl tcp_tw_reuse was not set, or why the connections from before the table are not
+// protected from Envoy's. The pod works without either.
+func (t *Table) Warning() error { return t.warning }
 
 func (t *Table) undisturbed() (yes bool) {
 	return t.use("check", func(c *conn) (err error) {

@@ -61,9 +61,11 @@ func (x *exchange) dial(caller int) *end {
 	return x.end("client", conn, err)
 }
 
-func (x *exchange) accept() *end {
-	_ = x.listener.SetDeadline(time.Now().Add(deadline))
-	conn, err := x.listener.Accept()
+func (x *exchange) accept() *end { return x.acceptAt(x.listener) }
+
+func (x *exchange) acceptAt(l *net.TCPListener) *end {
+	_ = l.SetDeadline(time.Now().Add(deadline))
+	conn, err := l.Accept()
 	return x.end("server", conn, err)
 }
 
@@ -173,4 +175,22 @@ func (x *exchange) serve(respond func(connection int, request *http.Request) str
 			}()
 		}
 	}()
+}
+
+// readHead reads the head of a response, and returns its body.
+func (e *end) readHead() io.Reader {
+	response, err := http.ReadResponse(e.in, nil)
+	if err != nil {
+		e.x.note("%s reads no response: %s", e.name, outcome(err))
+		return http.NoBody
+	}
+	e.x.note("%s reads status %d", e.name, response.StatusCode)
+	return response.Body
+}
+
+// respond completes a request that the client has sent.
+func respond(client, server *end) {
+	server.readRequest()
+	server.send(ok("done"))
+	client.readResponse()
 }

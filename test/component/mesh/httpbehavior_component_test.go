@@ -79,7 +79,8 @@ func login(idle time.Duration, next int) func(*exchange) {
 
 func httpBehaviors(t *testing.T) []behavior {
 	t.Helper()
-	return slices.Concat(connectionBehaviors(keypair.New(t, &x509.Certificate{}, nil).TLS()), messageBehaviors())
+	certificate := keypair.New(t, &x509.Certificate{}, nil).TLS()
+	return slices.Concat(connectionBehaviors(certificate), firstWriteBehaviors(certificate), messageBehaviors(), upgradeBehaviors(), interimBehaviors())
 }
 
 func connectionBehaviors(certificate *tls.Certificate) []behavior {

@@ -9,8 +9,9 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
+
+	"golang.org/x/sync/errgroup"
 
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/test/framework/netns"
@@ -26,7 +27,7 @@ type behavior struct {
 	parsed string
 }
 
-// unparsedOnly is the value of parsed for a behavior that is not HTTP, or whose result then depends on timing.
+// unparsedOnly is the value of parsed for a behavior that is not HTTP, or that then hangs or depends on timing.
 const unparsedOnly = "-"
 
 // way is one path from the callers to the server.
@@ -51,11 +52,12 @@ var ways = []way{
 }
 
 func TestTransparency(t *testing.T) {
-	compare(t, slices.Concat(streamBehaviors(), httpBehaviors(t)))
+	compare(t, 16, slices.Concat(streamBehaviors(), httpBehaviors(t)))
 }
 
-// compare runs each behavior on each path, and compares its transcript with that of the direct path.
-func compare(t *testing.T, behaviors []behavior) {
+// compare runs each behavior on each path, and compares its transcript with that of the direct path. It runs
+// up to limit exchanges at once; a negative one means all.
+func compare(t *testing.T, limit int, behaviors []behavior) {
 	t.Helper()
 	r := newRig(t, plan.Config{})
 	r.permissive = true // a strict pod refuses CONNECT
@@ -74,15 +76,16 @@ func compare(t *testing.T, behaviors []behavior) {
 	}
 	r.sync()
 
-	var all sync.WaitGroup
+	var all errgroup.Group
+	all.SetLimit(limit)
 	for _, b := range behaviors {
 		for _, p := range ways {
 			if x := exchanges[[2]string{b.name, p.name}]; x != nil {
-				all.Go(func() { defer x.close(); b.run(x) })
+				all.Go(func() error { defer x.close(); b.run(x); return nil })
 			}
 		}
 	}
-	all.Wait()
+	_ = all.Wait()
 	if r.stat("listener.inbound.downstream_cx_total") < len(behaviors) {
 		t.Error("the connections bypassed Envoy")
 	}

@@ -3,13 +3,17 @@
 package mesh_test
 
 import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 )
 
 // The waits exceed the kernel's limits for half-closed connections, and Envoy's for idle and stalled ones.
 func TestLongTransparency(t *testing.T) {
-	compare(t, []behavior{
+	compare(t, -1, []behavior{
 		{name: "an answer 75 s after a half-close", direct: `"answer": ok`, parsed: unparsedOnly, run: halfClose(75 * time.Second)},
 		{name: "an answer 200 s after a half-close", direct: `"answer": ok`, parsed: unparsedOnly, run: halfClose(200 * time.Second)},
 		{name: "data 200 s after the server's half-close", direct: `"late": ok`, parsed: unparsedOnly, run: func(x *exchange) {
@@ -38,4 +42,65 @@ func TestLongTransparency(t *testing.T) {
 			client.readResponse()
 		}},
 	})
+}
+
+// Envoy chooses a source port in the server's pod. A connection from before the pods joined may already have that port.
+func TestLongNewConnectionsLeaveOlderPlaintextConnectionsAlone(t *testing.T) {
+	const olderCount, newerCount = 200, 4000
+	c := newPodComparison(t, "TCP port")
+	older := map[*podExchange][][2]*end{}
+	for _, x := range c.exchanges {
+		for range olderCount {
+			older[x] = append(older[x], [2]*end{x.dialFrom(x.caller, x.serverAddress()), x.accept()})
+		}
+	}
+	c.sync()
+	c.each(func(x *podExchange) {
+		_ = x.listener.SetDeadline(time.Time{})
+		x.serve(func(int, *http.Request) string { return ok("") })
+		results := map[string]int{}
+		for range newerCount {
+			client := x.dialFrom(x.caller, x.address)
+			client.send(getRoot)
+			line, err := client.in.ReadString('\n')
+			_ = client.Close()
+			if results[fmt.Sprintf("%q: %s", line, outcome(err))]++; err != nil {
+				break
+			}
+		}
+		x.note("new connections: %v", results)
+
+		clear(results)
+		for _, pair := range older[x] {
+			_, err := io.WriteString(pair[1].within(deadline), "x")
+			if err == nil {
+				_, err = pair[0].within(quiet).in.ReadByte()
+			}
+			results[outcome(err)]++
+		}
+		x.note("older connections: %v", results)
+	})
+	c.check(fmt.Sprintf("older connections: map[ok:%d]", olderCount))
+}
+
+// Envoy's default circuit breakers stop at 1,024 connections or requests.
+func TestLongManyWebSocketsFromOneCaller(t *testing.T) {
+	const count = 1100
+	c := newPodComparison(t, "TCP port", "declared", "declared at the pod IP")
+	c.sync()
+	for _, x := range c.exchanges {
+		x.serve(func(int, *http.Request) string { return upgradeResponse + "\r\n" })
+		open := 0
+		for ; open < count; open++ {
+			client := x.dial(0)
+			client.send(upgradeRequest)
+			if line, err := client.in.ReadString('\n'); !strings.Contains(line, " 101 ") {
+				x.note("client reads %q: %s", line, outcome(err))
+				break
+			}
+		}
+		x.note("%d connections are open", open)
+		x.close()
+	}
+	c.check(fmt.Sprint(count, " connections are open"))
 }

@@ -92,7 +92,7 @@ type Worker struct {
 	resyncAt time.Time
 	polls    backoff.Backoff
 	lostErr  run.LastError
-	reuseErr run.LastError
+	tableErr run.LastError
 }
 
 // New returns a Worker. Call Run to start it.
@@ -299,8 +299,8 @@ func (w *Worker) write(spec Spec, repair bool) error {
 			w.c.Log.Warn("restored nftables rules that another program had changed")
 		}
 	}
-	if err := w.table.PortReuseError(); w.reuseErr.Changed(err) && err != nil {
-		w.c.Log.Warn("cannot set net.ipv4.tcp_tw_reuse in a pod; many short connections may exhaust its ports", logkey.Error, err)
+	if err := w.table.Warning(); w.tableErr.Changed(err) && err != nil {
+		w.c.Log.Warn("cannot fully prepare a pod; many short connections may exhaust its ports or reset older connections", logkey.Error, err)
 	}
 	w.written = &rules
 	return nil
