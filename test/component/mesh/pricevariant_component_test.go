@@ -40,6 +40,7 @@ func httpVariants() []variant {
 		without("the CORS filter", dropHTTPFilter(hcm.CORSFilter)),
 		without("the filter for idempotent retries", dropHTTPFilter("aether.retry")),
 		without("the retry policies", each(func(m *upstreamv3.HttpProtocolOptions) { m.RetryPolicy = nil }), dropHTTPFilter("aether.retry")),
+		without("numbering the attempts", each(func(m *upstreamv3.HttpProtocolOptions) { m.HttpFilters = nil })),
 		without("saving and restoring headers", dropHTTPFilter("aether.restore"), dropEarlyMutations(func(m *mutationv3.HeaderMutation) bool {
 			return m.GetRemoveOnMatch() == nil && m.GetAppend().GetHeader().GetKey() != hcm.ScopeHeader
 		})),
