@@ -370,6 +370,8 @@ func describeRoute(r *routev3.Route) string {
 	switch {
 	case m.GetPath() != "":
 		b.WriteString("exact " + m.GetPath())
+	case m.GetConnectMatcher() != nil:
+		b.WriteString("CONNECT")
 	case m.GetSafeRegex() != nil:
 		b.WriteString("regex " + m.GetSafeRegex().GetRegex())
 	default:

@@ -77,7 +77,8 @@ func (r *replica) routesFor(namespace string) map[string][]string {
 		host := m.GetRouteConfiguration().GetVirtualHosts()[0]
 		for _, one := range host.GetRoutes() {
 			state := one.GetMatch().GetFilterState()
-			if !proto.Equal(one, hcm.DefaultRoute(host.GetName())) && (len(state) == 0 || state[0].GetStringMatch().GetExact() == namespace) {
+			isDefault := proto.Equal(one, hcm.DefaultRoute(host.GetName())) || proto.Equal(one, hcm.TunnelRoute(host.GetName()))
+			if !isDefault && (len(state) == 0 || state[0].GetStringMatch().GetExact() == namespace) {
 				out[n.Name] = append(out[n.Name], describeRoute(one))
 			}
 		}

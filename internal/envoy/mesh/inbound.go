@@ -33,10 +33,10 @@ func (p Pod) inbound(b *builder) *listenerv3.Listener {
 	l.ListenerFilters = []*listenerv3.ListenerFilter{b.tlsInspector(), b.originalSource()}
 	l.ListenerFiltersTimeout = durationpb.New(handshakeTimeout)
 	deliver := p.setState(b, wire.FilterState(destinationKey, "", p.application()))
-	streams := p.tcpChains(b, p.side(true), func(name string, callers mesh.Grant, filters ...*listenerv3.Filter) *listenerv3.FilterChain {
+	l.FilterChains = p.tcpChains(b, p.side(true), func(name string, callers mesh.Grant, filters ...*listenerv3.Filter) *listenerv3.FilterChain {
 		return p.chain(b, name, callers, []string{mesh.ALPNTCP}, append([]*listenerv3.Filter{deliver}, filters...)...)
 	})
-	l.FilterChains = append(streams,
+	l.FilterChains = append(l.FilterChains,
 		p.chain(b, relayChain, p.anyCaller(b), []string{mesh.ALPNTCP}, p.relayFilters(b)...),
 		p.chain(b, httpChain, p.anyCaller(b), []string{"h2", "http/1.1"}, deliver, httpManager(b, p.side(true))))
 	l.FilterChainMatcher = p.selectChain(b)

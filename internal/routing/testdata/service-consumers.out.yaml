@@ -91,6 +91,7 @@ worlds:
         - "web/cart/2/0: prefix /c, aether.namespace is web -> 500"
         - "shop/plain/80|web|404: prefix , aether.namespace is web -> 404"
         - "default: prefix  -> shop/plain/80"
+        - "default: CONNECT -> shop/plain/80"
       "mesh/10.96.0.4:80":
         - "legacy/old/0/0: prefix / -> legacy/old/80"
         - "legacy/old/80|*|404: prefix  -> 404"

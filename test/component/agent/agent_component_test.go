@@ -372,14 +372,15 @@ func (r *rig) deletion(t *testing.T) {
 	must.NoError(t, r.add(t, "client", pod, timeout))
 	must.NoError(t, errors.Join(callAs("client", clientIn(pod, false), serviceAddress()), expect(r.cluster.reason("client"), mesh.ReasonEnrolled)))
 	released(r.client)
+	r.cluster.schedule("client", running(pod))
+	caller := onOneConnection(t, r.web)
+	r.await(t, "a call to the new address", func() error { _, err := get(caller, addressOf(pod, probePort)); return err })
 
 	// A deleted pod is served until its sandbox is.
 	r.cluster.edit(func() { delete(r.cluster.pods, "client") })
 	r.await(t, "the deletion", func() error { return expect(r.pods()["client"].Condition, lifecycle.Condition{}) })
 	must.NoError(t, callAs("client", clientIn(pod, false), serviceAddress()))
 	funcs, args := r.plugin(t, "client", pod, timeout)
-	caller := onOneConnection(t, r.web)
-	must.Get(get(caller, addressOf(pod, probePort)))(t)
 	must.NoError(t, errors.Join(funcs.Del(args), pod.Disconnect()))
 	if _, err := get(caller, addressOf(pod, probePort)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("a connection to the deleted pod returned %v, want it closed", err)

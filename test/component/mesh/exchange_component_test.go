@@ -94,6 +94,15 @@ func (e *end) within(limit time.Duration) *end {
 	return e
 }
 
+// idle lets a time pass in which the connection must neither deliver anything nor end.
+func (e *end) idle(d time.Duration) {
+	_ = e.SetReadDeadline(time.Now().Add(d))
+	if data, err := e.in.Peek(1); !errors.Is(err, os.ErrDeadlineExceeded) {
+		e.noteBytes(data, err)
+	}
+	e.within(deadline)
+}
+
 func (e *end) send(text string) {
 	if _, err := io.WriteString(e, text); err != nil {
 		e.x.note("%s cannot send: %s", e.name, outcome(err))

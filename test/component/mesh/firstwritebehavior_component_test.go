@@ -5,7 +5,6 @@ package mesh_test
 import (
 	"crypto/tls"
 	"io"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -14,21 +13,23 @@ import (
 
 // splitWriter divides its first write into pieces, and pauses between them.
 type splitWriter struct {
-	net.Conn
+	*end
 	split func([]byte) [][]byte
 }
 
 func (w *splitWriter) Write(data []byte) (int, error) {
 	if w.split == nil {
-		return w.Conn.Write(data)
+		return w.end.Write(data)
 	}
 	pieces := w.split(data)
 	w.split = nil
-	for _, piece := range pieces {
-		if _, err := w.Conn.Write(piece); err != nil {
+	for i, piece := range pieces {
+		if i > 0 {
+			w.idle(50 * time.Millisecond)
+		}
+		if _, err := w.end.Write(piece); err != nil {
 			return 0, err
 		}
-		time.Sleep(50 * time.Millisecond)
 	}
 	return len(data), nil
 }

@@ -69,7 +69,7 @@ func login(idle time.Duration, next int) func(*exchange) {
 		clients := []*end{x.dial(0), x.dial(1)}
 		clients[0].send("GET /login HTTP/1.1\r\nHost: app\r\n\r\n")
 		clients[0].readResponse()
-		time.Sleep(idle)
+		clients[0].idle(idle)
 		for range 3 {
 			clients[next].send(getRoot)
 			clients[next].readResponse()
@@ -179,7 +179,7 @@ func pausedUpload(pause time.Duration) func(*exchange) {
 		client.within(pause + deadline)
 		go func() { _, _ = io.WriteString(client, strings.Repeat("x", size)) }() // the server counts
 		body := server.readRequest()
-		time.Sleep(pause)
+		client.idle(pause)
 		server.within(deadline).noteBytes(io.ReadAll(body))
 		server.send(ok(""))
 		client.readResponse()

@@ -21,6 +21,7 @@ import (
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 // podExchange is an exchange that also has access to its pods.
@@ -226,7 +227,7 @@ func TestListenerUpdatesKeepIdleConnections(t *testing.T) {
 	c.sync()
 	c.put(plan.Mesh, "shop", &meshv1.Telemetry{AccessLogsEnabled: true})
 	c.sync()
-	time.Sleep(quiet)
+	wait.Until(t, "Envoy updates a listener", func() bool { return c.stat("listener_manager.listener_in_place_updated") > 0 })
 	c.each(func(x *podExchange) { resume[x]() })
 	c.check("upgraded connection:\n  client reads status 200")
 	// Envoy closes the connections of a draining listener or filter chain only after its drain time.
@@ -234,8 +235,5 @@ func TestListenerUpdatesKeepIdleConnections(t *testing.T) {
 		if n := c.stat("listener_manager." + name); n != 0 {
 			t.Errorf("%s is %d, want 0", name, n)
 		}
-	}
-	if c.stat("listener_manager.listener_in_place_updated") == 0 {
-		t.Error("Envoy updated no listener")
 	}
 }

@@ -46,7 +46,6 @@ func streamBehaviors() []behavior {
 				_, _ = io.WriteString(client, strings.Repeat("x", 8<<20)) // the server counts
 				_ = client.Close()
 			}()
-			time.Sleep(200 * time.Millisecond) // fills the buffers
 			server.readAll()
 		}},
 		{name: "the client resets", direct: "connection reset", run: func(x *exchange) {
@@ -80,9 +79,9 @@ func halfClose(delay time.Duration) func(*exchange) {
 		client, server := x.open("question")
 		client.closeWrite()
 		server.readAll()
-		time.Sleep(delay)
+		client.idle(delay)
 		server.within(deadline).send("answer")
 		_ = server.Close()
-		client.within(deadline).readAll()
+		client.readAll()
 	}
 }

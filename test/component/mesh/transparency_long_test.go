@@ -20,22 +20,22 @@ func TestLongTransparency(t *testing.T) {
 			client, server := x.dial(0), x.accept()
 			server.closeWrite()
 			client.readAll()
-			time.Sleep(200 * time.Second)
+			server.idle(200 * time.Second)
 			client.within(deadline).send("late")
-			server.within(deadline).read(len("late"))
+			server.read(len("late"))
 		}},
 		{name: "an upload that pauses for 100 s", direct: "status 200", run: pausedUpload(100 * time.Second)},
 		{name: "a response after 200 s", direct: "status 200", run: func(x *exchange) {
 			client, server := x.open(getRoot)
 			server.readRequest()
-			time.Sleep(200 * time.Second)
+			client.idle(200 * time.Second)
 			server.within(deadline).send(ok(""))
-			client.within(deadline).readResponse()
+			client.readResponse()
 		}},
 		{name: "a first request after 200 s", direct: "status 200", run: func(x *exchange) {
 			client := x.dial(0)
-			time.Sleep(200 * time.Second)
-			client.within(deadline).send(getRoot)
+			client.idle(200 * time.Second)
+			client.send(getRoot)
 			server := x.accept()
 			server.readRequest()
 			server.send(ok(""))
