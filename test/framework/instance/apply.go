@@ -29,8 +29,7 @@ func (in *Instance) Apply(ctx context.Context, name, text string) (propagation.E
 	var found *propagation.Entry
 	err := c.WatchEvents(ctx, 0, func(e inspect.Event) {
 		var entry propagation.Entry
-		if found == nil && e.Kind == "change" && json.Unmarshal(e.Detail, &entry) == nil &&
-			!entry.At.Before(before) && slices.Contains(entry.Cause, name) {
+		if found == nil && e.Kind == "change" && json.Unmarshal(e.Detail, &entry) == nil && includes(entry, name, before) {
 			found = &entry
 			cancel()
 		}
@@ -39,4 +38,14 @@ func (in *Instance) Apply(ctx context.Context, name, text string) (propagation.E
 		return propagation.Entry{}, fmt.Errorf("change to %s was not reported within %s: %w", name, ApplyTimeout, err)
 	}
 	return *found, nil
+}
+
+// includes reports whether a batch has the write of a file that started at the given time. A batch of several
+// files may have been noticed earlier, because of a parallel test's file.
+func includes(e propagation.Entry, name string, written time.Time) bool {
+	at := e.At
+	if len(e.Cause) > 1 {
+		at = at.Add(e.Compile)
+	}
+	return !at.Before(written) && slices.Contains(e.Cause, name)
 }
