@@ -25,8 +25,8 @@ const (
 	onDemandKey = "aether on demand" // on the TCP cluster of a Service
 )
 
-// IsRequestable reports whether Envoy may request a cluster by name (ADR 0058). That excludes the HTTP clusters
-// of Services in the namespaces "pod" and "tcp".
+// IsRequestable reports whether Envoy may request a cluster by name (ADR 0058). It parses the address after
+// the prefix, because a Service in a namespace named "pod" or "tcp" has an HTTP cluster with the same prefix.
 func IsRequestable(cluster string) bool {
 	if address, ok := strings.CutPrefix(cluster, tcpPrefix); ok {
 		_, err := netip.ParseAddrPort(address)

@@ -79,7 +79,7 @@ func (c *conn) addReturnRoutes(ipv6 bool) error {
 	})
 }
 
-// prepare takes the steps that a pod needs only once, and without which most of its connections work.
+// prepare enables port reuse and tracks the open connections. It runs once, and a failure does not stop the pod.
 func (c *conn) prepare() error {
 	return errors.Join(c.enablePortReuse(), c.namespace.Do(func() error {
 		err := trackAccepted(unix.AF_INET)

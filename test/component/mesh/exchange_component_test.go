@@ -21,7 +21,7 @@ type exchange struct {
 	address  string
 	connect  func(caller int) (net.Conn, error)
 	listener *net.TCPListener
-	names    *strings.Replacer // of addresses
+	names    *strings.Replacer // replaces the pods' addresses with their roles
 	lines    []string
 	conns    []net.Conn
 }
