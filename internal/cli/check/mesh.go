@@ -9,8 +9,11 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
+const agentDaemonSet = "aether-agent"
+
 // The names of an agent's own checks.
 const (
+	rulesCheck    = "nodeRules"
 	pluginCheck   = "cniPlugin"
 	registryCheck = "registryStream"
 	workloadCheck = "workloadSVIDs"
@@ -102,7 +105,7 @@ func checkAgents(f *facts, v *verdict) {
 
 // checkAgentSet reports a DaemonSet that is missing, selects no node or cannot create its pods.
 func checkAgentSet(f *facts, v *verdict) {
-	name := f.qualified("DaemonSet", "aether-agent")
+	name := f.qualified("DaemonSet", agentDaemonSet)
 	if f.agentSets.err == nil && len(f.agentSets.value) == 0 {
 		v.fail("%s does not exist", name).fix("%s", f.reapply())
 	}

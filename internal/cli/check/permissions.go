@@ -79,6 +79,9 @@ func clusterPermissions(s settings) []permission {
 	if s.patchesWebhook {
 		r.allow("list watch patch", "validatingwebhookconfigurations.admissionregistration.k8s.io:"+s.webhookConfiguration())
 	}
+	if s.mesh && !s.firstMesh {
+		r.allow("get", "nodes")
+	}
 	if s.mesh {
 		r.account = svid.RegistrarAccount
 		r.allow("list watch", "nodes")
@@ -95,6 +98,9 @@ func ownNamespacePermissions(s settings) []permission {
 	if !s.dedicated {
 		r.allow("create patch", "configmaps:"+cakube.BundleName)
 		r.allow("create patch delete", "services")
+	}
+	if s.mesh && !s.firstMesh {
+		r.allow("get", "daemonsets.apps:"+agentDaemonSet)
 	}
 	if s.seeds {
 		r.allow("create", "meshconfigs.config.aether.io")
@@ -141,7 +147,10 @@ func watchedPermissions(s settings, namespace string) []permission {
 	if s.mesh {
 		r.allow("patch", "pods/status")
 		r.account = svid.RegistrarAccount
-		r.allow("list watch", "services pods endpointslices.discovery.k8s.io referencegrants.gateway.networking.k8s.io")
+		r.allow("list watch", "services pods endpointslices.discovery.k8s.io")
+		if !s.firstMesh {
+			r.allow("list watch", "referencegrants.gateway.networking.k8s.io")
+		}
 	}
 	return r.list
 }

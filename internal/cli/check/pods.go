@@ -52,6 +52,9 @@ func (f *facts) whyUnready(p *pod) (why, fix string) {
 	if r := f.rejection(p); r != nil && failed[0].Name == health.CheckIdentity {
 		why, fix = why+"; the controller rejected its request: "+r.Reason, cmp.Or(r.Fix, fix)
 	}
+	if p.failed(rulesCheck) != "" {
+		fix = "make the node meet the requirements in docs/reference/mesh-node.md, or move its managed pods and " + disableAgent
+	}
 	return why, fix
 }
 

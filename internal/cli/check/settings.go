@@ -43,6 +43,7 @@ type settings struct {
 	mesh, dedicated bool
 	seeds           bool // the controller creates the default MeshConfig
 	legacy          bool // the chart predates CA rotation, and needs fewer permissions
+	firstMesh       bool // the mesh is that of 0.2.0, which needs fewer permissions
 
 	webhook        bool
 	patchesWebhook bool   // the controller maintains the webhook's caBundle
@@ -72,6 +73,7 @@ func settingsOf(namespace string, pod *corev1.PodSpec) settings {
 		spireTrustDomain: flag("--spire-trust-domain"),
 		webhook:          flag("--webhook-bind-address") != "", patchesWebhook: flag("--webhook-configuration") != "",
 	}
+	s.firstMesh = s.mesh && flag("--mesh-memory") == "" // later charts always pass it
 	// The controller does not start with an invalid duration, which controller-pods reports.
 	s.svidTTL, _ = time.ParseDuration(cmp.Or(flag("--discovery-svid-ttl"), env("SVID_TTL"), "24h"))
 	for _, v := range pod.Volumes {
