@@ -6,6 +6,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"aether.io/aether/internal/model/mesh"
 )
 
 const (
@@ -71,12 +73,11 @@ func checkNetwork(f *facts, v *verdict) {
 	if d := n.calicoAgents(); found("Calico", d != nil) {
 		checkCalico(d, n.felix, v)
 	}
-	if d := n.find("aws-node"); found("AWS VPC CNI", d != nil) && enables(d, "ENABLE_POD_ENI") {
-		v.warn("the AWS VPC CNI has security groups for pods, and all mesh traffic uses TCP port 18008").
-			fix("allow that port in the security groups of meshed pods, and limit their ports with an AccessPolicy (docs/operations/mesh.md)")
+	if d := n.find("aws-node"); found("AWS VPC CNI", d != nil) {
+		checkAWS(d, v)
 	}
 	if found("Multus", n.findFunc(func(name string) bool { return strings.Contains(name, "multus") }) != nil) {
-		v.fail("the cluster runs Multus, which the mesh does not support").fix("remove Multus, or install without the mesh")
+		v.fail("the cluster runs Multus, which the mesh does not support").fix("remove Multus, label its nodes %s=%s, or install without the mesh", mesh.AgentLabel, mesh.AgentDisabled)
 	}
 	// k3s runs flannel without a DaemonSet.
 	found("flannel", slices.ContainsFunc(f.nodes.value, func(n corev1.Node) bool { return n.Annotations["flannel.alpha.coreos.com/backend-type"] != "" }))
@@ -120,18 +121,31 @@ func checkCalico(d *appsv1.DaemonSet, config fact[*felixConfiguration], v *verdi
 		felix = *config.value
 	}
 	disabled := felix.Spec.ConnectTime == "Disabled"
-	if legacy := felix.Spec.LegacyConnectTime; legacy != nil {
+	if legacy := felix.Spec.LegacyConnectTime; legacy != nil && felix.Spec.ConnectTime == "" { // the newer field has replaced it
 		disabled = !*legacy
 	}
-	if (felix.Spec.BPF || enables(d, "FELIX_BPFENABLED")) && !disabled {
+	if (felix.Spec.BPF || hasEnv(d, "FELIX_BPFENABLED", "true")) && !disabled {
 		v.warn("Calico's eBPF data plane %s", translated).
 			fix("in FelixConfiguration default, set bpfConnectTimeLoadBalancing: Disabled and bpfHostNetworkedNATWithoutCTLB: Enabled, and remove bpfConnectTimeLoadBalancingEnabled")
 	}
 }
 
-// enables reports whether a container of a DaemonSet sets an environment variable to true.
-func enables(d *appsv1.DaemonSet, variable string) bool {
+func checkAWS(d *appsv1.DaemonSet, v *verdict) {
+	if !hasEnv(d, "ENABLE_POD_ENI", "true") {
+		return
+	}
+	v.warn("the AWS VPC CNI has security groups for pods, and all mesh traffic uses TCP port 18008").
+		fix("allow that port in the security groups of meshed pods, and limit their ports with an AccessPolicy (docs/operations/mesh.md)")
+	// In the default mode, a probe leaves the node and returns, so the node forwards it like a NodePort client's connection.
+	if !hasEnv(d, "POD_SECURITY_GROUP_ENFORCING_MODE", "standard") {
+		v.warn("the AWS VPC CNI sends probes through the VPC, so strict pods with a security group refuse them").
+			fix("set POD_SECURITY_GROUP_ENFORCING_MODE=standard in DaemonSet %s and recreate those pods, or give them exec probes", d.Name)
+	}
+}
+
+// hasEnv reports whether a container of a DaemonSet sets an environment variable to a value.
+func hasEnv(d *appsv1.DaemonSet, variable, value string) bool {
 	return slices.ContainsFunc(d.Spec.Template.Spec.Containers, func(c corev1.Container) bool {
-		return slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == variable && strings.EqualFold(e.Value, "true") })
+		return slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == variable && strings.EqualFold(e.Value, value) })
 	})
 }

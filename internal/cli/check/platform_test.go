@@ -75,8 +75,9 @@ func TestNetworks(t *testing.T) {
 		{daemonSet: "calico-node", felix: "bpfEnabled: true", want: "warning … bpfConnectTimeLoadBalancing: Disabled"},
 		{daemonSet: "calico-node", felix: "bpfEnabled: true, bpfConnectTimeLoadBalancing: Disabled", want: "ok"},
 		{daemonSet: "calico-node", felix: "bpfEnabled: true, bpfConnectTimeLoadBalancingEnabled: false", want: "ok"},
+		{daemonSet: "calico-node", felix: "bpfEnabled: true, bpfConnectTimeLoadBalancingEnabled: false, bpfConnectTimeLoadBalancing: TCP", want: "warning … eBPF"},
 		{daemonSet: "aws-node", want: "ok … AWS VPC CNI"},
-		{daemonSet: "aws-node", env: "ENABLE_POD_ENI", want: "warning … security groups … 18008"},
+		{daemonSet: "aws-node", env: "ENABLE_POD_ENI", want: "warning … security groups … 18008 … POD_SECURITY_GROUP_ENFORCING_MODE=standard"},
 		{daemonSet: "azure-cns", want: "ok … Azure CNI"},
 		{daemonSet: "kube-multus-ds", want: "failed … Multus"},
 	} {

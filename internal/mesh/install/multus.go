@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+
+	"aether.io/aether/internal/model/mesh"
 )
 
 // isMultus reports whether a file configures Multus as its first plugin.
@@ -18,8 +20,8 @@ func isMultus(path string) bool {
 func rejectMultus(first string) error {
 	dir := filepath.Dir(first)
 	paths, err := configFiles(dir)
-	errs := []error{fmt.Errorf("%s configures Multus, which the mesh does not support; remove Multus from the node, or exclude the node with mesh.agent.affinity",
-		strings.TrimSuffix(first, convertedSuffix)), err}
+	errs := []error{fmt.Errorf("%s configures Multus, which the mesh does not support; remove Multus from the node, or label the node %s=%s",
+		strings.TrimSuffix(first, convertedSuffix), mesh.AgentLabel, mesh.AgentDisabled), err}
 	for _, path := range paths {
 		if filepath.Base(path) == ownFile || isMultus(path) {
 			errs = append(errs, removeEntry(path))
