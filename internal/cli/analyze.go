@@ -255,6 +255,7 @@ func (a *analysis) readSettings(ctx context.Context, cluster *remote.Installatio
 	if a.c.Mesh = analyze.MeshDisabled; s.MeshEnabled {
 		a.c.Mesh = analyze.MeshEnabled
 	}
+	a.c.ExcludedRuntimeClasses = s.ExcludedRuntimeClasses
 	limits := analyze.DefaultLimits() // they apply to absent flags; the controller does not start with malformed ones
 	limits.SharedOnly = s.SharedOnly
 	if memory, err := resource.ParseQuantity(s.SharedMemory); err == nil {

@@ -40,6 +40,8 @@ type Config struct {
 	PortOffset uint32 // added to each listener port in standalone mode
 	// Mesh says whether the installation runs the service mesh. Standalone implies MeshDisabled.
 	Mesh MeshState
+	// ExcludedRuntimeClasses names the RuntimeClasses whose pods stay outside the mesh. Only a cluster shows them.
+	ExcludedRuntimeClasses []string
 	// Limits holds the installation's restrictions. Nil means the defaults.
 	Limits *Limits
 	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these

@@ -15,8 +15,9 @@ import (
 
 // Pods holds the reserved ports of a Pod, or of the pods of a workload such as a Deployment.
 type Pods struct {
-	owner object.Key
-	ports map[string]int32 // by field path
+	owner        object.Key
+	ports        map[string]int32 // by field path
+	runtimeClass *string
 }
 
 // ReadPods returns the reserved container ports of a pod, whose spec is at path in the object owner. It returns
@@ -35,7 +36,7 @@ func ReadPods(owner object.Key, path string, pod *corev1.Pod) *Pods {
 	if len(ports) == 0 || (mesh.Policy{}).ExcludeInManagedNamespace(pod) != "" {
 		return nil
 	}
-	return &Pods{owner: owner, ports: ports}
+	return &Pods{owner: owner, ports: ports, runtimeClass: pod.Spec.RuntimeClassName}
 }
 
 func isReserved(port int32) bool {
@@ -53,6 +54,9 @@ func (a *analysis) lintContainerPorts(documents []Document) {
 	for i := range documents {
 		d := &documents[i]
 		if d.Pods == nil || !a.mayHaveMeshedPods(d.Pods.owner.Namespace) {
+			continue
+		}
+		if class := d.Pods.runtimeClass; class != nil && slices.Contains(a.c.ExcludedRuntimeClasses, *class) {
 			continue
 		}
 		for path, port := range d.Pods.ports {

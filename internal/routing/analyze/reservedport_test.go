@@ -34,6 +34,8 @@ func TestReservedPortsAndHTTPLabels(t *testing.T) {
 		"a Deployment":              {document("apps/v1", "Deployment", shop, "template: {spec: {"+containers+"}}"), "AET2209 Deployment/shop/a spec.template.spec." + port},
 		"a CronJob":                 {document("batch/v1", "CronJob", shop, "jobTemplate: {spec: {template: {spec: {"+containers+"}}}}"), "AET2209 CronJob/shop/a spec.jobTemplate.spec.template.spec." + port},
 		"pods that opt out":         {document("apps/v1", "Deployment", shop, `template: {metadata: {labels: {aether.io/managed: "false"}}, spec: {`+containers+"}}"), ""},
+		"an excluded RuntimeClass":  {document("v1", "Pod", shop, "runtimeClassName: gvisor, "+containers), ""},
+		"another RuntimeClass":      {document("v1", "Pod", shop, "runtimeClassName: nvidia, "+containers), "AET2209 Pod/shop/a spec." + port},
 		"another kind of template":  {document("example.com/v1", "Page", shop, "template: text"), ""},
 		"valid modes":               {namespace("a", "aether.io/http: declared") + service(shop+", labels: {aether.io/http: on-demand}", "port: 80"), ""},
 		"a Namespace's empty mode":  {namespace("a", `aether.io/http: ""`), "AET2210 Namespace/a metadata.labels"},
@@ -41,7 +43,9 @@ func TestReservedPortsAndHTTPLabels(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []string
-			for _, f := range run(t, config(code.Anywhere), namespace("shop", `aether.io/managed: "true"`)+namespace("blog", "")+c.manifests) {
+			installation := config(code.Anywhere)
+			installation.ExcludedRuntimeClasses = []string{"gvisor"}
+			for _, f := range run(t, installation, namespace("shop", `aether.io/managed: "true"`)+namespace("blog", "")+c.manifests) {
 				if f.Code != code.IgnoredKind {
 					got = append(got, fmt.Sprintf("%s %s %s", f.Code, f.Object, f.Path))
 				}
