@@ -53,6 +53,13 @@ func parseFlags(t *testing.T, args ...string) flags {
 	return f
 }
 
+func TestExcludedRuntimeClassesAreAList(t *testing.T) {
+	f := parseFlags(t, "--mesh-excluded-runtime-classes=gvisor,kata")
+	if got := f.common.MeshExcludedRuntimeClasses; !slices.Equal(got, []string{"gvisor", "kata"}) {
+		t.Errorf("got %q, want gvisor and kata", got)
+	}
+}
+
 func TestWatchedNamespacesIncludeReleaseNamespace(t *testing.T) {
 	for name, c := range map[string]struct {
 		args []string

@@ -112,6 +112,23 @@ func TestWorkloadFollowsPodAndNamespace(t *testing.T) {
 	}
 }
 
+func TestWorkloadOfAnExcludedRuntimeClassIsNotStrict(t *testing.T) {
+	config := workloadConfig()
+	config.MeshExcludedRuntimeClasses = []string{"gvisor"}
+	r := newReplicaOf(t, config)
+	node, _ := scope.Node("node-1")
+	for class, exclusion := range map[string]mesh.Exclusion{"gvisor": mesh.RuntimeClass, "nvidia": ""} {
+		pod := scheduledPod("shop", class)
+		pod.Spec.RuntimeClassName = &class
+		mesh.Trim(pod)
+		r.apply(labelNamespace("shop", "true", mesh.MTLSStrict), change(pod, object.Pod))
+		requireRecord(r, node, "shop-"+class, &meshv1.Workload{
+			Uid: "shop-" + class, Namespace: "shop", Name: class, Identity: "spiffe://cluster.local/ns/shop/sa/" + class,
+			Exclusion: string(exclusion), Strict: exclusion == "",
+		})
+	}
+}
+
 func TestSettingsListManagedNamespacesUntilRemoval(t *testing.T) {
 	config := workloadConfig()
 	config.Namespaces = []string{"aether-system", "bank", "kube-system", "plain", "shop"}
