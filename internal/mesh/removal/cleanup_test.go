@@ -91,7 +91,11 @@ affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeS
 		`{labels: {pool: mesh, zone: a}}, status: {conditions: [{type: Ready, status: "False"}]}`: optional,
 		`{labels: {pool: mesh, zone: a}}, status: {conditions: [{type: Ready, status: Unknown}]}`: unreachable,
 	} {
-		if got := classOf(*decode[corev1.Node](t, "{metadata: "+node+"}"), agents); got != want {
+		n := decode[corev1.Node](t, "{metadata: "+node+"}")
+		if n.Name == "" {
+			n.Name = "other"
+		}
+		if got := classOf(*n, agents); got != want {
 			t.Errorf("%s has class %d, want %d", node, got, want)
 		}
 	}

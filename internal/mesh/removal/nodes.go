@@ -11,7 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/selection"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"aether.io/aether/internal/model/mesh"
 )
@@ -56,28 +56,9 @@ func (p placement) selects(node corev1.Node) bool {
 	if node.Labels[mesh.AgentLabel] == mesh.AgentDisabled || !labels.SelectorFromSet(p.Labels).Matches(labels.Set(node.Labels)) {
 		return false
 	}
-	return len(p.Terms) == 0 || slices.ContainsFunc(p.Terms, func(t corev1.NodeSelectorTerm) bool {
-		return len(t.MatchExpressions)+len(t.MatchFields) > 0 && matchesLabels(t.MatchExpressions, node.Labels) && matchesName(t.MatchFields, node.Name)
-	})
-}
-
-func matchesLabels(all []corev1.NodeSelectorRequirement, set labels.Set) bool {
-	operators := map[corev1.NodeSelectorOperator]selection.Operator{
-		corev1.NodeSelectorOpIn: selection.In, corev1.NodeSelectorOpNotIn: selection.NotIn,
-		corev1.NodeSelectorOpExists: selection.Exists, corev1.NodeSelectorOpDoesNotExist: selection.DoesNotExist,
-		corev1.NodeSelectorOpGt: selection.GreaterThan, corev1.NodeSelectorOpLt: selection.LessThan,
-	}
-	return !slices.ContainsFunc(all, func(r corev1.NodeSelectorRequirement) bool {
-		parsed, err := labels.NewRequirement(r.Key, operators[r.Operator], r.Values)
-		return err != nil || !parsed.Matches(set)
-	})
-}
-
-// matchesName evaluates matchFields, which supports only the node's name, with In or NotIn.
-func matchesName(all []corev1.NodeSelectorRequirement, name string) bool {
-	return !slices.ContainsFunc(all, func(r corev1.NodeSelectorRequirement) bool {
-		return slices.Contains(r.Values, name) != (r.Operator == corev1.NodeSelectorOpIn)
-	})
+	// An invalid term matches no node, as in the scheduler.
+	matches, _ := nodeaffinity.NewLazyErrorNodeSelector(&corev1.NodeSelector{NodeSelectorTerms: p.Terms}).Match(&node)
+	return len(p.Terms) == 0 || matches
 }
 
 // realNodes returns an affinity for all nodes that can run a DaemonSet.
