@@ -1,11 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +26,18 @@ import (
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/proxy/core"
 )
+
+// hostMount is where a cleanup pod mounts the namespace files of the node's first process.
+const hostMount = "/host/ns"
+
+// mountedNetns returns the path of the node's network namespace in a mount, or "" if the pod lacks that mount.
+// Cleanup pods get no --host-netns, because the same pod must also work with the image of 0.2.0.
+func mountedNetns(mount string) string {
+	if _, err := os.Lstat(mount); errors.Is(err, fs.ErrNotExist) {
+		return ""
+	}
+	return filepath.Join(mount, "net")
+}
 
 // cleanupCommand returns the command of the pods that "aetherctl mesh remove" runs on each node.
 func cleanupCommand() *cobra.Command {
@@ -44,7 +60,7 @@ func cleanupCommand() *cobra.Command {
 			return run.Failed(program.Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, _ *prometheus.Registry, _ *telemetry.Telemetry) error {
 				return cleanNode(ctx, health, cleanup.Config{
 					Release: release, BinDir: host.CNIBinDir, ConfDir: host.CNIConfDir, NetNSDir: host.NetnsDir,
-					HostNetNS: host.HostNetns, RegistryDir: host.RegistryDir, Socket: host.CNISocket, Log: log,
+					HostNetNS: cmp.Or(host.HostNetns, mountedNetns(hostMount)), RegistryDir: host.RegistryDir, Socket: host.CNISocket, Log: log,
 				})
 			}))
 		},

@@ -51,3 +51,12 @@ func TestCleanupReportsReadyOnceTheNodeIsClean(t *testing.T) {
 		t.Errorf("the command ended with %v", err)
 	}
 }
+
+func TestCleanupUsesTheNodesNamespaceOnlyIfItIsMounted(t *testing.T) {
+	dir := t.TempDir()
+	for mount, want := range map[string]string{dir: filepath.Join(dir, "net"), filepath.Join(dir, "absent"): ""} {
+		if got := mountedNetns(mount); got != want {
+			t.Errorf("%s: got %q, want %q", mount, got, want)
+		}
+	}
+}

@@ -61,7 +61,7 @@ func TestCleanupPodHasOnlyTheAgentsHostSettings(t *testing.T) {
 		t.Errorf("got %s, want %s", got, flags)
 	}
 	c := pod.Containers[0]
-	if d := cmp.Diff([]string{"cleanup", "--release-namespace=system", "--health-probe-bind-address=:8082", "--host-netns=/host/ns/net", "--cni-bin-dir=/host/opt/cni/bin", "--debug"}, c.Args); d != "" {
+	if d := cmp.Diff([]string{"cleanup", "--release-namespace=system", "--health-probe-bind-address=:8082", "--cni-bin-dir=/host/opt/cni/bin", "--debug"}, c.Args); d != "" {
 		t.Error(d)
 	}
 	if len(pod.Volumes) != 1 || len(c.VolumeMounts) != 1 || c.SecurityContext.Capabilities.Add[0] != "SYS_ADMIN" {
@@ -69,6 +69,13 @@ func TestCleanupPodHasOnlyTheAgentsHostSettings(t *testing.T) {
 	}
 	if _, err := podLike(&appsv1.DaemonSet{}); err == nil {
 		t.Error("a DaemonSet without the agent's container is accepted")
+	}
+}
+
+func TestFallbackPassesOnlyFlagsOfTheReleasedAgent(t *testing.T) {
+	want := []string{"cleanup", "--release-namespace=system", "--health-probe-bind-address=:8082"}
+	if d := cmp.Diff(want, Fallback{Image: "aether-agent:0.2.0"}.pod("system").Containers[0].Args); d != "" {
+		t.Error(d)
 	}
 }
 

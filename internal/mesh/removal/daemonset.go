@@ -28,10 +28,11 @@ const (
 	hostNSMount = "/host/ns"
 )
 
-// isHostFlag reports whether an argument of the agent also applies to "aether-agent cleanup".
+// isHostFlag reports whether an argument of the agent also applies to "aether-agent cleanup". The
+// image may be that of 0.2.0, which rejects --host-netns, so the cleanup finds hostNSMount by itself.
 func isHostFlag(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
-	return slices.Contains([]string{"--mounted-registry-dir", "--cni-socket", "--cni-bin-dir", "--cni-conf-dir", netnsFlag, "--host-netns", "--debug"}, name)
+	return slices.Contains([]string{"--mounted-registry-dir", "--cni-socket", "--cni-bin-dir", "--cni-conf-dir", netnsFlag, "--debug"}, name)
 }
 
 func cleanupDaemonSet(pod corev1.PodSpec) *appsv1.DaemonSet {
@@ -122,7 +123,6 @@ func (f Fallback) pod(namespace string) corev1.PodSpec {
 		ReadOnlyRootFilesystem:   new(true),
 		Capabilities:             &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}, Add: []corev1.Capability{"SYS_ADMIN", "NET_ADMIN", "DAC_OVERRIDE", "SYS_PTRACE"}},
 	}
-	c.Args = append(c.Args, "--host-netns="+hostNSMount+"/net")
 	pod.Volumes = []corev1.Volume{{Name: "host-ns", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/proc/1/ns"}}}}
 	c.VolumeMounts = []corev1.VolumeMount{{Name: "host-ns", MountPath: hostNSMount, ReadOnly: true}}
 	for _, d := range []struct {
