@@ -163,7 +163,8 @@ func (a *agent) setupReconciler() (err error) {
 
 func (a *agent) setupPlugin() (err error) {
 	c := a.c
-	if a.plugin, err = cni.NewServer(cni.ServerConfig{Handler: a.reconciler, Socket: c.CNISocket, Locked: true, NetNSDir: c.NetnsDir, Log: c.Log}); err != nil {
+	a.plugin, err = cni.NewServer(cni.ServerConfig{Handler: a.reconciler, Down: a.envoyError, Socket: c.CNISocket, Locked: true, NetNSDir: c.NetnsDir, Log: c.Log})
+	if err != nil {
 		return err
 	}
 	a.installer, err = install.New(install.Config{
@@ -171,6 +172,14 @@ func (a *agent) setupPlugin() (err error) {
 		Entry: cni.Entry{Release: c.ReleaseNamespace(), Socket: c.CNISocket, RegistryDir: c.RegistryDir},
 	})
 	return err
+}
+
+// envoyError returns an error unless Envoy is connected. Unlike the reconciler's Down, it does not wait for a step.
+func (a *agent) envoyError() error {
+	if !a.XDS.Observed().EnvoyConnected {
+		return errors.New("the node's Envoy is not running")
+	}
+	return nil
 }
 
 func (a *agent) pages() map[string]inspect.Page {

@@ -2,6 +2,7 @@ package cni
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,7 +10,7 @@ import (
 )
 
 const (
-	// silenceTimeout is how long ADD waits for an agent that does not answer. It is short because
+	// silenceTimeout is how long ADD waits for an agent that does not answer or is down. It is short because
 	// containerd 2 stalls all pods of the node if its CNI configuration changes during an ADD.
 	silenceTimeout = 2500 * time.Millisecond
 	// restartWindow is how long ADD waits after an agent has stopped or started. The kubelet's retry of a
@@ -18,7 +19,7 @@ const (
 	pingInterval  = 250 * time.Millisecond
 )
 
-// watchAgent returns an error when the agent has been silent for too long, or when ctx is done.
+// watchAgent returns an error when the agent has been silent or down for too long, or when ctx is done.
 func watchAgent(ctx context.Context, socket string) error {
 	for answered := time.Now(); ; {
 		select {
@@ -26,7 +27,10 @@ func watchAgent(ctx context.Context, socket string) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		_, err := call(ctx, socket, request{Command: commandPing}, max(silenceTimeout-time.Since(answered)-replyMargin, 0))
+		resp, err := call(ctx, socket, request{Command: commandPing}, max(silenceTimeout-time.Since(answered)-replyMargin, 0))
+		if err == nil && !resp.OK && !resp.Permanent {
+			err = errors.New(resp.Error)
+		}
 		if err == nil {
 			answered = time.Now()
 		} else if silence := time.Since(answered); silence >= silenceTimeout && !isRestarting(socket) {

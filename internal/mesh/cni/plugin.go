@@ -79,7 +79,7 @@ func (p Plugin) add(ctx context.Context, args *skel.CmdArgs) error {
 }
 
 // enroll repeats the request until the agent accepts it, the namespace leaves the mesh or time runs out.
-// Time runs out early if the agent is not alive.
+// Time runs out early if the agent or its Envoy is not running.
 func (p Plugin) enroll(ctx context.Context, in input, pod sandbox.Pod, args *skel.CmdArgs) error {
 	failed := func(code uint, cause string) error {
 		return types.NewError(code, fmt.Sprintf("pod %s cannot join the Aether mesh: %s", pod, cause), "")

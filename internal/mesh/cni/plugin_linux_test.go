@@ -89,6 +89,7 @@ type node struct {
 	call   *libcni.RuntimeConf
 	store  sandbox.Store
 	socket string
+	down   error // the agent's answer to a ping
 }
 
 func newNode(t *testing.T, cniVersion string) *node {
@@ -167,7 +168,7 @@ func (a *agent) expect(t *testing.T, want ...string) {
 func (n *node) startAgent(t *testing.T, reply func(context.Context) error) *agent {
 	t.Helper()
 	a := &agent{reply: reply}
-	server, err := cni.NewServer(cni.ServerConfig{Handler: a, Socket: n.socket, NetNSDir: filepath.Dir(n.pod.Path)})
+	server, err := cni.NewServer(cni.ServerConfig{Handler: a, Socket: n.socket, NetNSDir: filepath.Dir(n.pod.Path), Down: func() error { return n.down }})
 	must.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -300,6 +301,14 @@ func TestAddDoesNotWaitForASilentAgent(t *testing.T) {
 		"after a reboot": {func(*testing.T, *node) {}, "aether-agent is not running"},
 		"stuck":          {func(t *testing.T, n *node) { n.listenSilently(t) }, "aether-agent did not answer"},
 		"stopped":        {func(t *testing.T, n *node) { n.stopAgentAt(t, time.Now().Add(-time.Hour)) }, "aether-agent is not running"},
+		"without Envoy": {func(t *testing.T, n *node) {
+			n.down = errors.New("no Envoy")
+			n.startAgent(t, func(ctx context.Context) error {
+				<-ctx.Done()
+				return ctx.Err()
+			})
+			must.NoError(t, os.Chtimes(filepath.Dir(n.socket), time.Time{}, time.Now().Add(-time.Hour)))
+		}, "no Envoy"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(timeoutVariable, "1h")

@@ -24,7 +24,7 @@ const (
 	commandAdd    command = "ADD"
 	commandCheck  command = "CHECK"
 	commandDelete command = "DEL"
-	commandPing   command = "PING" // any response shows that the agent is alive, including an older agent's error
+	commandPing   command = "PING" // fails if the agent can enroll no pod; an older agent's error is Permanent
 )
 
 type request struct {

@@ -43,7 +43,10 @@ type ServerConfig struct {
 	NetNSDir string
 	// Locked means that the caller holds the socket's Lock while Run runs.
 	Locked bool
-	Log    *slog.Logger
+	// Down returns why no pod can be enrolled now, or nil. ADD then fails as early as without an agent. It is
+	// optional, and must not block.
+	Down func() error
+	Log  *slog.Logger
 }
 
 // Server answers the plugin on a Unix socket that only its own user can open.
@@ -200,6 +203,9 @@ func (s *Server) handle(ctx context.Context, req request) response {
 	case commandDelete:
 		err = s.c.Handler.Delete(ctx, req.ID)
 	case commandPing:
+		if s.c.Down != nil {
+			err = s.c.Down()
+		}
 	default:
 		return response{Error: fmt.Sprintf("aether-agent does not know the command %q", req.Command), Permanent: true}
 	}

@@ -46,6 +46,22 @@ func TestNodeRecoversFromFailures(t *testing.T) {
 	}
 }
 
+func TestAddDoesNotWaitForAMissingEnvoy(t *testing.T) {
+	c := newCluster(t)
+	r := &rig{node: newNode(t, c), cluster: c, stopServers: c.serve()}
+	r.startAgent()
+	r.startEnvoy()
+	r.awaitHealth(t, health.Ready, "")
+	r.stopEnvoy()
+	pod := r.newPod()
+	r.cluster.schedule("new", func(*meshv1.Workload) {})
+	if err := r.add(t, "new", pod, timeout); err == nil || !strings.Contains(err.Error(), "the node's Envoy is not running") {
+		t.Fatalf("ADD returned %v, want it to give up because of Envoy", err)
+	}
+	r.startEnvoy()
+	r.await(t, "the kubelet's retry", func() error { return r.add(t, "new", pod, timeout) })
+}
+
 func (r *rig) restartServers(t *testing.T) {
 	r.stopServers()
 	r.stopServers = r.cluster.serve()
