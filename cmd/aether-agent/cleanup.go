@@ -27,8 +27,8 @@ import (
 	"aether.io/aether/internal/proxy/core"
 )
 
-// hostMount is where a cleanup pod mounts the namespace files of the node's first process.
-const hostMount = "/host/ns"
+// hostMount is where a cleanup pod mounts the node's /proc.
+const hostMount = "/host/proc"
 
 // mountedNetns returns the path of the node's network namespace in a mount, or "" if the pod lacks that mount.
 // Cleanup pods get no --host-netns, because the same pod must also work with the image of 0.2.0.
@@ -36,7 +36,7 @@ func mountedNetns(mount string) string {
 	if _, err := os.Lstat(mount); errors.Is(err, fs.ErrNotExist) {
 		return ""
 	}
-	return filepath.Join(mount, "net")
+	return filepath.Join(mount, "1/ns/net")
 }
 
 // cleanupCommand returns the command of the pods that "aetherctl mesh remove" runs on each node.

@@ -54,7 +54,7 @@ func TestCleanupReportsReadyOnceTheNodeIsClean(t *testing.T) {
 
 func TestCleanupUsesTheNodesNamespaceOnlyIfItIsMounted(t *testing.T) {
 	dir := t.TempDir()
-	for mount, want := range map[string]string{dir: filepath.Join(dir, "net"), filepath.Join(dir, "absent"): ""} {
+	for mount, want := range map[string]string{dir: filepath.Join(dir, "1/ns/net"), filepath.Join(dir, "absent"): ""} {
 		if got := mountedNetns(mount); got != want {
 			t.Errorf("%s: got %q, want %q", mount, got, want)
 		}

@@ -37,7 +37,7 @@ spec:
       - name: aether-agent
         image: example.test/aether-agent:1
         restartPolicy: Always
-        args: [--node-name=n, --host-netns=/host/ns/net, --cni-bin-dir=/host/opt/cni/bin, --debug]
+        args: [--node-name=n, --host-netns=/host/proc/1/ns/net, --cni-bin-dir=/host/opt/cni/bin, --debug]
         securityContext: {capabilities: {add: [SYS_ADMIN]}}
         volumeMounts: [{name: bin, mountPath: /host/opt/cni/bin}, {name: trust, mountPath: /etc/trust}, {name: spire-admin, mountPath: /run/spire-admin}]
       containers:

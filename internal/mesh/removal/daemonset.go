@@ -24,12 +24,12 @@ const (
 	// The paths at which aether-agent expects the node's CNI directories.
 	cniBinMount  = "/host/opt/cni/bin"
 	cniConfMount = "/host/etc/cni/net.d"
-	// hostNSMount holds the namespace files of the node's first process.
-	hostNSMount = "/host/ns"
+	// hostProcMount holds the node's /proc.
+	hostProcMount = "/host/proc"
 )
 
 // isHostFlag reports whether an argument of the agent also applies to "aether-agent cleanup". The
-// image may be that of 0.2.0, which rejects --host-netns, so the cleanup finds hostNSMount by itself.
+// image may be that of 0.2.0, which rejects --host-netns, so the cleanup finds hostProcMount by itself.
 func isHostFlag(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
 	return slices.Contains([]string{"--mounted-registry-dir", "--cni-socket", "--cni-bin-dir", "--cni-conf-dir", netnsFlag, "--debug"}, name)
@@ -123,8 +123,8 @@ func (f Fallback) pod(namespace string) corev1.PodSpec {
 		ReadOnlyRootFilesystem:   new(true),
 		Capabilities:             &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}, Add: []corev1.Capability{"SYS_ADMIN", "NET_ADMIN", "DAC_OVERRIDE", "SYS_PTRACE"}},
 	}
-	pod.Volumes = []corev1.Volume{{Name: "host-ns", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/proc/1/ns"}}}}
-	c.VolumeMounts = []corev1.VolumeMount{{Name: "host-ns", MountPath: hostNSMount, ReadOnly: true}}
+	pod.Volumes = []corev1.Volume{{Name: "host-proc", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/proc"}}}}
+	c.VolumeMounts = []corev1.VolumeMount{{Name: "host-proc", MountPath: hostProcMount, ReadOnly: true}}
 	for _, d := range []struct {
 		name, host, mount string
 		kind              *corev1.HostPathType

@@ -763,7 +763,7 @@ spec:
             - --pod-name=$(POD_NAME)
             - --node-name=$(NODE_NAME)
             - --node-ips=$(NODE_IPS)
-            - --host-netns=/host/ns/net
+            - --host-netns=/host/proc/1/ns/net
             - --memory-limit=$(AGENT_MEMORY_LIMIT)
             - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
             - --registrar-address=aether-registrar.aether-system.svc:8443
@@ -847,7 +847,7 @@ spec:
             # nodes on which root does not own the CNI directories. SYS_PTRACE opens the node's network namespace.
             capabilities: {drop: [ALL], add: [SYS_ADMIN, NET_ADMIN, DAC_OVERRIDE, SYS_PTRACE]}
           volumeMounts:
-            - {name: host-ns, mountPath: /host/ns, readOnly: true}
+            - {name: host-proc, mountPath: /host/proc, readOnly: true}
             - {name: run, mountPath: /var/run/aether-agent}
             - {name: netns, mountPath: "/var/run/netns", mountPropagation: HostToContainer, readOnly: true}
             - {name: cni-socket, mountPath: /var/run/aether}
@@ -925,9 +925,9 @@ spec:
         # Sockets, private keys and the last known good configuration.
         - name: run
           emptyDir: {medium: Memory}
-        # The namespaces of the node's first process.
-        - name: host-ns
-          hostPath: {path: /proc/1/ns}
+        # For the network namespace of the node's first process. Some nodes refuse to mount only /proc/1/ns.
+        - name: host-proc
+          hostPath: {path: /proc}
         - name: netns
           hostPath: {path: "/var/run/netns", type: DirectoryOrCreate}
         - name: cni-socket
