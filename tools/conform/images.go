@@ -35,6 +35,9 @@ var imageLine = regexp.MustCompile(`(?m)^\s*(?:- )?image:\s*["']?([^\s"']+)`)
 // the test cluster cannot pull images.
 func load(ctx context.Context, c cluster.Cluster, out string) error {
 	var dir strings.Builder
+	if err := goTool(ctx, &dir, "mod", "download", suite); err != nil { // a module has no directory before
+		return err
+	}
 	if err := goTool(ctx, &dir, "list", "-m", "-f", "{{.Dir}}", suite); err != nil {
 		return err
 	}
