@@ -61,7 +61,7 @@ func main() {
   rest        the controller's CPU and memory use with many routes
   meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
   fleet       bootstraps per second, and reconnection after a controller restart (not with -cluster)
-  scale       one node and one registrar in a mesh of 1,000 Services and 10,000 pods, and of one tenth`)
+  scale       a node in a mesh of 50,000 pods and a registrar in one of 10,000, and both at one tenth (needs root)`)
 	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
 	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
 	flag.StringVar(&o.baseline, "baseline", "", "released version or git revision to compare with (default: the first release)")
