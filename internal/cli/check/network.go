@@ -136,11 +136,6 @@ func checkAWS(d *appsv1.DaemonSet, v *verdict) {
 	}
 	v.warn("the AWS VPC CNI has security groups for pods, and all mesh traffic uses TCP port 18008").
 		fix("allow that port in the security groups of meshed pods, and limit their ports with an AccessPolicy (docs/operations/mesh.md)")
-	// In the default mode, a probe leaves the node and returns, so the node forwards it like a NodePort client's connection.
-	if !hasEnv(d, "POD_SECURITY_GROUP_ENFORCING_MODE", "standard") {
-		v.warn("the AWS VPC CNI sends probes through the VPC, so strict pods with a security group refuse them").
-			fix("set POD_SECURITY_GROUP_ENFORCING_MODE=standard in DaemonSet %s and recreate those pods, or give them exec probes", d.Name)
-	}
 }
 
 // hasEnv reports whether a container of a DaemonSet sets an environment variable to a value.

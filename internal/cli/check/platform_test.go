@@ -77,7 +77,7 @@ func TestNetworks(t *testing.T) {
 		{daemonSet: "calico-node", felix: "bpfEnabled: true, bpfConnectTimeLoadBalancingEnabled: false", want: "ok"},
 		{daemonSet: "calico-node", felix: "bpfEnabled: true, bpfConnectTimeLoadBalancingEnabled: false, bpfConnectTimeLoadBalancing: TCP", want: "warning … eBPF"},
 		{daemonSet: "aws-node", want: "ok … AWS VPC CNI"},
-		{daemonSet: "aws-node", env: "ENABLE_POD_ENI", want: "warning … security groups … 18008 … POD_SECURITY_GROUP_ENFORCING_MODE=standard"},
+		{daemonSet: "aws-node", env: "ENABLE_POD_ENI", want: "warning … security groups … 18008"},
 		{daemonSet: "azure-cns", want: "ok … Azure CNI"},
 		{daemonSet: "kube-multus-ds", want: "failed … Multus"},
 	} {

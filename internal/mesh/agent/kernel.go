@@ -41,7 +41,7 @@ func (a *agent) setupKernel() error {
 			k.hostErr = fmt.Errorf("open the node's network namespace (--host-netns; needs CAP_SYS_PTRACE): %w", err)
 			c.Log.Error("cannot protect the probe ports of strict pods", logkey.Error, k.hostErr)
 		} else {
-			k.Host, k.Guard = host, capture.NewGuard(host)
+			k.Host, k.Guard = host, capture.NewGuard(host, k.ProbeSources...)
 		}
 	}
 	shared, sharedErr := capture.NewShared()

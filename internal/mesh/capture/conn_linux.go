@@ -173,25 +173,34 @@ func (c *conn) readChains(s *state) error {
 	if err != nil {
 		return err
 	}
-	comments := map[string][]string{}
+	written := map[string][]*nftables.Rule{}
 	for _, have := range found {
 		rules, err := c.nft.GetRules(table(), have)
 		if err != nil {
 			return err
 		}
+		written[have.Name] = rules
 		for _, r := range rules {
-			comment, _ := userdata.GetString(r.UserData, userdata.TypeComment)
-			comments[have.Name] = append(comments[have.Name], comment)
-			s.note(comment)
+			s.note(commentOf(r))
 		}
 	}
 	wanted := chains(s.content)
 	s.intact, s.hasRules = s.intact && len(found) == len(wanted), true
 	for _, want := range wanted {
 		s.intact = s.intact && slices.ContainsFunc(found, want.isDefinedAs)
-		s.hasRules = s.hasRules && slices.EqualFunc(comments[want.Name], want.rules, func(comment string, r rule) bool { return comment == r.comment })
+		s.hasRules = s.hasRules && want.hasRules(written[want.Name])
 	}
 	return nil
+}
+
+func commentOf(r *nftables.Rule) string {
+	comment, _ := userdata.GetString(r.UserData, userdata.TypeComment)
+	return comment
+}
+
+// hasRules compares the chain's rules with those in the kernel, by their comments.
+func (ch chain) hasRules(written []*nftables.Rule) bool {
+	return slices.EqualFunc(written, ch.rules, func(have *nftables.Rule, want rule) bool { return commentOf(have) == want.comment })
 }
 
 func (c *conn) chainsOf(t *nftables.Table) ([]*nftables.Chain, error) {

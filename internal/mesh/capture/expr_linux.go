@@ -27,6 +27,8 @@ func networkHeader(offset, length uint32) expr.Any {
 	return &expr.Payload{DestRegister: firstWord, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: length}
 }
 
+func ipv4Source() expr.Any      { return networkHeader(12, 4) }
+func ipv6Source() expr.Any      { return networkHeader(8, 16) }
 func ipv4Destination() expr.Any { return networkHeader(16, 4) }
 func ipv6Destination() expr.Any { return networkHeader(24, 16) }
 

@@ -18,7 +18,8 @@ const relayedTTL = 8
 // LoadBalancer clients the address from which the kubelet probes, and the table tells the two apart (ADR 0071).
 // It exists only while it protects a pod. A Guard is safe for concurrent use, and a nil Guard does nothing.
 type Guard struct {
-	host netns.Namespace
+	host    netns.Namespace
+	sources []netip.Addr
 
 	mu     sync.Mutex // guards the fields below and those of the claims
 	conn   *conn
@@ -33,8 +34,11 @@ type Claim struct {
 	failed           bool // the last write for this claim failed
 }
 
-// NewGuard returns the Guard of a node. It does no I/O.
-func NewGuard(host netns.Namespace) *Guard { return &Guard{host: host, claims: map[*Claim]bool{}} }
+// NewGuard returns the Guard of a node. It does no I/O. A connection that enters the node from one of
+// probeSources, and is addressed to the pod itself, does not count as relayed.
+func NewGuard(host netns.Namespace, probeSources ...netip.Addr) *Guard {
+	return &Guard{host: host, sources: probeSources, claims: map[*Claim]bool{}}
+}
 
 // Claim registers the addresses of a pod. It does no I/O.
 func (g *Guard) Claim(ips []netip.Addr) *Claim {
@@ -115,7 +119,7 @@ func (g *Guard) write(prune bool) (err error) {
 	}
 	if err == nil {
 		err = g.conn.withDeadline(func(c *conn) error {
-			return c.writeGuard(func(have []netip.Addr) []netip.Addr { return g.wanted(have, prune) })
+			return c.writeGuard(g.sources, func(have []netip.Addr) []netip.Addr { return g.wanted(have, prune) })
 		})
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ func notRelayed(offset uint32) []expr.Any {
 
 // guardChains lower the TTL of forwarded connections, and of local ones that were made to another address.
 // IPVS sends its packets through the output hook, but without a socket.
-func guardChains() []chain {
+func guardChains(probeSources []netip.Addr) []chain {
 	set4, set6 := guardSets()
 	member := func(s *nftables.Set, load expr.Any) []expr.Any {
 		return []expr.Any{load, &expr.Lookup{SourceRegister: firstWord, SetName: s.Name, SetID: s.ID}}
@@ -47,17 +47,28 @@ func guardChains() []chain {
 	forward := baseChain("forwarded", nftables.ChainTypeFilter, nftables.ChainHookForward, nftables.ChainPriorityFilter)
 	output := baseChain("translated", nftables.ChainTypeFilter, nftables.ChainHookOutput, nftables.ChainPriorityFilter)
 	forward.Table, output.Table = guardTable(), guardTable()
+	lower := []rule{newRule("not a probe", to4, lower4), newRule("not a probe over IPv6", to6, lower6)}
 	return []chain{
-		{forward, []rule{newRule("not a probe", to4, lower4), newRule("not a probe over IPv6", to6, lower6)}},
-		{output, []rule{
-			newRule("from a process, without translation", notRedirected(), hasSocket, accept()),
-			newRule("not a probe", to4, lower4), newRule("not a probe over IPv6", to6, lower6),
-		}},
+		{forward, append(forwardedProbes(probeSources), lower...)},
+		{output, append([]rule{newRule("from a process, without translation", notRedirected(), hasSocket, accept())}, lower...)},
 	}
 }
 
+// forwardedProbes accepts probes that leave the node and return, as with EKS security groups for pods. A relayed
+// client gets a probe's source only after the forward hook, so it returns with its TTL already lowered.
+func forwardedProbes(sources []netip.Addr) (rules []rule) {
+	for _, ip := range sources {
+		protocol, source := byte(unix.NFPROTO_IPV4), ipv4Source()
+		if ip = ip.Unmap(); ip.Is6() {
+			protocol, source = unix.NFPROTO_IPV6, ipv6Source()
+		}
+		rules = append(rules, newRule("probes from "+ip.String(), family(protocol), is(source, ip.AsSlice()), notRedirected(), accept()))
+	}
+	return rules
+}
+
 // readGuard returns the protected addresses, sorted, and whether the table is active and has its rules.
-func (c *conn) readGuard(t *nftables.Table) (have []netip.Addr, intact bool, err error) {
+func (c *conn) readGuard(t *nftables.Table, layout []chain) (have []netip.Addr, intact bool, err error) {
 	sets, err := c.nft.GetSets(t)
 	if err != nil {
 		return nil, false, err
@@ -75,22 +86,23 @@ func (c *conn) readGuard(t *nftables.Table) (have []netip.Addr, intact bool, err
 	}
 	slices.SortFunc(have, netip.Addr.Compare)
 	intact = t.Flags == 0
-	for _, ch := range guardChains() {
+	for _, ch := range layout {
 		rules, err := c.nft.GetRules(t, ch.Chain) // fails if the chain was deleted
-		intact = intact && err == nil && len(rules) == len(ch.rules)
+		intact = intact && err == nil && ch.hasRules(rules)
 	}
 	return have, intact, nil
 }
 
 // writeGuard replaces the table in one transaction, unless it is correct.
-func (c *conn) writeGuard(wanted func(have []netip.Addr) []netip.Addr) error {
+func (c *conn) writeGuard(probeSources []netip.Addr, wanted func(have []netip.Addr) []netip.Addr) error {
 	t, err := c.find(guardTable())
 	if err != nil {
 		return err
 	}
+	layout := guardChains(probeSources)
 	have, intact := []netip.Addr(nil), true
 	if t != nil {
-		if have, intact, err = c.readGuard(t); err != nil {
+		if have, intact, err = c.readGuard(t, layout); err != nil {
 			return err
 		}
 	}
@@ -102,14 +114,14 @@ func (c *conn) writeGuard(wanted func(have []netip.Addr) []netip.Addr) error {
 		c.nft.DelTable(guardTable())
 	}
 	if len(want) > 0 {
-		if err := c.addGuard(want); err != nil {
+		if err := c.addGuard(want, layout); err != nil {
 			return err
 		}
 	}
 	return c.commit()
 }
 
-func (c *conn) addGuard(pods []netip.Addr) error {
+func (c *conn) addGuard(pods []netip.Addr, layout []chain) error {
 	c.nft.AddTable(guardTable())
 	set4, set6 := guardSets()
 	for _, s := range []*nftables.Set{set4, set6} {
@@ -123,9 +135,9 @@ func (c *conn) addGuard(pods []netip.Addr) error {
 			return err
 		}
 	}
-	for _, ch := range guardChains() {
+	for _, ch := range layout {
 		c.nft.AddChain(ch.Chain)
 	}
-	c.addRules(guardChains()...)
+	c.addRules(layout...)
 	return nil
 }

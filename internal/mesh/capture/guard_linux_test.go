@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"os"
 	"testing"
 
 	"github.com/google/nftables"
@@ -32,7 +33,8 @@ func publish(t *testing.T, node pod, backend netip.AddrPort) {
 		})
 		add("in", nftables.ChainHookPrerouting, dnat)
 		add("local", nftables.ChainHookOutput, dnat)
-		add("out", nftables.ChainHookPostrouting, newRule("", []expr.Any{&expr.Masq{}}))
+		translated := maskedIs(&expr.Ct{Key: expr.CtKeySTATUS, Register: firstWord}, native32(statusDNAT), native32(statusDNAT))
+		add("out", nftables.ChainHookPostrouting, newRule("", translated, []expr.Any{&expr.Masq{}}))
 	})
 }
 
@@ -49,7 +51,7 @@ func TestOnlyTheNodesOwnConnectionsAreProbes(t *testing.T) {
 		node.client().expect(t, netip.AddrPortFrom(own6, 81), "app")
 	}
 	start := func() (*Guard, *Claim) {
-		g := NewGuard(node.Namespace)
+		g := NewGuard(node.Namespace, node.IP, node6)
 		t.Cleanup(func() { must.NoError(t, g.Close()) })
 		claim := g.Claim([]netip.Addr{p.IP, own6})
 		return g, claim
@@ -75,6 +77,79 @@ func TestOnlyTheNodesOwnConnectionsAreProbes(t *testing.T) {
 	must.NoError(t, guard.Delete())
 	if left, err := guard.conn.find(guardTable()); left != nil || err != nil {
 		t.Errorf("the table remains: %v", err)
+	}
+}
+
+// connectDirectly joins two namespaces by a link that needs no ARP.
+func connectDirectly(t *testing.T, name string, a, b pod) {
+	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
+	peer := must.Get(os.Open(b.Path))(t)
+	defer peer.Close()
+	must.NoError(t, a.Do(func() error {
+		return netlink.LinkAdd(&netlink.Veth{
+			LinkAttrs: netlink.LinkAttrs{Name: name, HardwareAddr: mac}, PeerName: name, PeerHardwareAddr: mac, PeerNamespace: netlink.NsFd(peer.Fd()),
+		})
+	}))
+	for _, p := range []pod{a, b} {
+		must.NoError(t, errors.Join(writeSysctl(p.Namespace, "sys/net/ipv4/conf/all/rp_filter", "0"), p.Do(func() error {
+			link := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: name}}
+			return errors.Join(netlink.LinkSetARPOff(link), netlink.LinkSetUp(link))
+		}), writeSysctl(p.Namespace, "sys/net/ipv4/conf/"+name+"/rp_filter", "0")))
+	}
+}
+
+func (p pod) route(t *testing.T, to netip.Addr, device string, r netlink.Route) {
+	must.NoError(t, p.Do(func() error {
+		link, err := netlink.LinkByName(device)
+		if err != nil {
+			return err
+		}
+		r.LinkIndex, r.Dst = link.Attrs().Index, netlink.NewIPNet(to.AsSlice())
+		return netlink.RouteAdd(&r)
+	}))
+}
+
+// routeThroughVPC routes as the AWS VPC CNI does for a pod with a security group: packets between the node and
+// the pod leave the node, and pass through it again on a trunk interface.
+func routeThroughVPC(t *testing.T, node, p pod) {
+	const podTable = 101
+	vpc := newPod(t)
+	connectDirectly(t, "trunk", node, vpc)
+	connectDirectly(t, "branch", node, p)
+	node.route(t, p.IP, "eth0", netlink.Route{Gw: vpc.IP.AsSlice()})
+	vpc.route(t, p.IP, "trunk", netlink.Route{})
+	node.route(t, p.IP, "branch", netlink.Route{Table: podTable})
+	p.route(t, node.IP, "branch", netlink.Route{})
+	node.route(t, node.IP, "trunk", netlink.Route{Table: podTable})
+	lookup := func(priority, table int, from string) *netlink.Rule {
+		r := netlink.NewRule()
+		r.Priority, r.Table, r.IifName = priority, table, from
+		return r
+	}
+	must.NoError(t, node.Do(func() error {
+		return errors.Join(netlink.RuleAdd(lookup(10, podTable, "trunk")), netlink.RuleAdd(lookup(10, podTable, "branch")),
+			netlink.RuleAdd(lookup(20, unix.RT_TABLE_LOCAL, "")), netlink.RuleDel(lookup(0, unix.RT_TABLE_LOCAL, "")))
+	}))
+	must.NoError(t, errors.Join(writeSysctl(vpc.Namespace, "sys/net/ipv4/ip_forward", "1"), writeSysctl(node.Namespace, "sys/net/ipv4/tcp_early_demux", "0")))
+}
+
+func TestProbesMayLeaveTheNodeAndReturn(t *testing.T) {
+	p, node, outside := newPod(t), newPod(t), newPod(t)
+	publish(t, node, p.port(81))
+	routeThroughVPC(t, node, p)
+	must.NoError(t, p.table.Apply(Rules{Strict: true, ProbeSources: []netip.Addr{node.IP}, ProbePorts: []uint16{81}}))
+	outside.client().expect(t, node.port(nodePort), "app")
+
+	// The second Guard must also replace the rules of the first.
+	for _, step := range []struct {
+		source netip.Addr
+		probe  string
+	}{{outside.IP, refused}, {node.IP, "app"}} {
+		guard := NewGuard(node.Namespace, step.source)
+		must.NoError(t, errors.Join(guard.Claim([]netip.Addr{p.IP}).Protect(true), guard.Close()))
+		node.client().expect(t, p.port(81), step.probe)
+		node.client().expect(t, node.port(nodePort), refused)
+		outside.client().expect(t, node.port(nodePort), refused)
 	}
 }
 

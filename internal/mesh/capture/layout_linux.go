@@ -161,8 +161,8 @@ func inboundRules(m mode) []rule {
 		newRule("from the pod itself", meta(expr.MetaKeyIIF, native32(loopbackIndex)), accept()),
 		newRule("mutual TLS", ipv4, tcp(), is(destinationPort(firstWord), big16(mesh.InboundPort)), accept()),
 		newRule("mutual TLS over IPv6", ipv6, tcp(), in(setMTLSPorts6, destinationPort(firstWord)), accept()),
-		newRule("IPv4 probes", ipv4, probePort, notRelayed(ttl4), in(setProbeSources4, networkHeader(12, 4)), accept()),
-		newRule("IPv6 probes", ipv6, probePort, notRelayed(ttl6), in(setProbeSources6, networkHeader(8, 16)), accept()),
+		newRule("IPv4 probes", ipv4, probePort, notRelayed(ttl4), in(setProbeSources4, ipv4Source()), accept()),
+		newRule("IPv6 probes", ipv6, probePort, notRelayed(ttl6), in(setProbeSources6, ipv6Source()), accept()),
 		newRule(strictComment, syn(), reset()),
 	)
 }

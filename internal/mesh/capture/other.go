@@ -11,18 +11,20 @@ import (
 
 type conn struct{}
 
-func dial(netns.Namespace) (*conn, error)                      { return nil, errors.ErrUnsupported }
-func (*conn) withDeadline(func(*conn) error) error             { return errors.ErrUnsupported }
-func (*conn) read() (state, error)                             { return state{}, errors.ErrUnsupported }
-func (*conn) write(state, content) error                       { return errors.ErrUnsupported }
-func (*conn) writeReturnTable() (bool, error)                  { return false, errors.ErrUnsupported }
-func (*conn) addReturnRoutes(bool) error                       { return errors.ErrUnsupported }
-func (*conn) prepare() error                                   { return errors.ErrUnsupported }
-func (*conn) undisturbed() (bool, error)                       { return false, errors.ErrUnsupported }
-func (*conn) delete() error                                    { return errors.ErrUnsupported }
-func (*conn) close() error                                     { return nil }
-func (*conn) reservePorts() error                              { return errors.ErrUnsupported }
-func (*conn) writeGuard(func([]netip.Addr) []netip.Addr) error { return errors.ErrUnsupported }
+func dial(netns.Namespace) (*conn, error)          { return nil, errors.ErrUnsupported }
+func (*conn) withDeadline(func(*conn) error) error { return errors.ErrUnsupported }
+func (*conn) read() (state, error)                 { return state{}, errors.ErrUnsupported }
+func (*conn) write(state, content) error           { return errors.ErrUnsupported }
+func (*conn) writeReturnTable() (bool, error)      { return false, errors.ErrUnsupported }
+func (*conn) addReturnRoutes(bool) error           { return errors.ErrUnsupported }
+func (*conn) prepare() error                       { return errors.ErrUnsupported }
+func (*conn) undisturbed() (bool, error)           { return false, errors.ErrUnsupported }
+func (*conn) delete() error                        { return errors.ErrUnsupported }
+func (*conn) close() error                         { return nil }
+func (*conn) reservePorts() error                  { return errors.ErrUnsupported }
+func (*conn) writeGuard([]netip.Addr, func([]netip.Addr) []netip.Addr) error {
+	return errors.ErrUnsupported
+}
 
 type sharedMap struct{}
 
