@@ -43,6 +43,7 @@ const (
 	cniPlugin          = "cni-plugin"
 	spire              = "spire"
 	agents             = "agents"
+	networkPolicies    = "network-policies"
 	proxies            = "proxies"
 
 	installPermissions = "install-permissions"
@@ -88,6 +89,7 @@ func installedChecks() []definition {
 		{cniPlugin, installed(withMesh(checkPlugin))},
 		{spire, installed(withMesh(checkSPIRE))},
 		{agents, installed(withMesh(checkAgents))},
+		{networkPolicies, installed(withMesh(checkNetworkPolicies))},
 		{proxies, installed(checkProxies)},
 	}...)
 }

@@ -97,7 +97,7 @@ func TestReleasedVersion(t *testing.T) {
 	r.install("controller.replicas=2")
 	want := outcome{
 		aetherCRDs: "warning … is older than aetherctl", rbac: "ok", webhook: "ok", caRotation: "skipped NotApplicable",
-		agents: "skipped NotApplicable", expiry: "ok … 2 SVIDs", proxies: "ok … 2 pods",
+		agents: "skipped NotApplicable", networkPolicies: "skipped NotApplicable", expiry: "ok … 2 SVIDs", proxies: "ok … 2 pods",
 	}
 	if !r.expect(want).Complete {
 		t.Error("the report is incomplete")

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	endpointsv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -59,6 +60,8 @@ type facts struct {
 	managedPods  fact[[]managedPod]
 	registries   []fact[registry] // the answers of the running registrars with the etcd backend
 
+	networkPolicies fact[[]networkingv1.NetworkPolicy] // of the managed namespaces
+
 	nodes     fact[[]corev1.Node]
 	network   network
 	leftovers fact[[]leftover]
@@ -86,7 +89,9 @@ type admission struct {
 // managedPod is a scheduled pod that belongs in the mesh.
 type managedPod struct {
 	name, node string
-	failure    string // the reason of a false Meshed condition
+	namespace  string
+	labels     map[string]string
+	failure    string // the reason of a Meshed condition that is not true
 }
 
 // leftover is an object whose name the chart needs.

@@ -11,6 +11,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -179,7 +180,7 @@ func lastSeen(e corev1.Event) time.Time {
 	return cmp.Or(e.LastTimestamp.Time, e.EventTime.Time, e.CreationTimestamp.Time)
 }
 
-// gatherManagedPods lists the pods of the managed namespaces and keeps a summary of each.
+// gatherManagedPods lists the pods of the managed namespaces and keeps a summary of each. It also lists their NetworkPolicies.
 func (g *gatherer) gatherManagedPods(ctx context.Context) {
 	if !g.mesh {
 		return
@@ -191,8 +192,8 @@ func (g *gatherer) gatherManagedPods(ctx context.Context) {
 			if p.Spec.NodeName == "" || p.DeletionTimestamp != nil || policy.ExcludeInManagedNamespace(p) != "" {
 				return
 			}
-			m := managedPod{name: p.Namespace + "/" + p.Name, node: p.Spec.NodeName}
-			if c := mesh.ConditionOf(p); c != nil && c.Status == corev1.ConditionFalse {
+			m := managedPod{name: p.Namespace + "/" + p.Name, node: p.Spec.NodeName, namespace: p.Namespace, labels: p.Labels}
+			if c := mesh.ConditionOf(p); c != nil && c.Status != corev1.ConditionTrue {
 				m.failure = cmp.Or(c.Reason, "Unknown")
 			}
 			out.value = append(out.value, m)
@@ -200,4 +201,7 @@ func (g *gatherer) gatherManagedPods(ctx context.Context) {
 		return out
 	})...)
 	g.managedPods.err = cmp.Or(g.namespaces.err, g.managedPods.err)
+	g.networkPolicies = concat(each(managed, func(n corev1.Namespace) fact[[]networkingv1.NetworkPolicy] {
+		return factOf(list[networkingv1.NetworkPolicy](ctx, g, networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), n.Name, remote.Selector{}))
+	})...)
 }

@@ -107,7 +107,16 @@ func TestProductionNetworkPoliciesMustAllowTheMeshPort(t *testing.T) {
 			if seen, _, err := (request{dial: client, address: service}).send(t.Context()); err == nil {
 				t.Errorf("a request from %q passed a policy that allows only the application's port", caller(seen))
 			}
+			expectWarning := func(want bool) {
+				// Other checks may fail, for example while an agent restarts.
+				out, _ := r.AetherctlCommand(t.Context(), "check").CombinedOutput()
+				if text := string(out); !strings.Contains(text, "network-policies") || strings.Contains(text, r.Namespace+"/ports") != want {
+					t.Errorf("aetherctl check must name the policy: %t\n%s", want, out)
+				}
+			}
+			expectWarning(true)
 			allow("{port: 8080}, {port: 18008}")
+			expectWarning(false)
 			r.awaitCaller(client, service, r.identity("client"))
 			r.open(client, r.ServiceAddress("server", "90")).check(t, "the mesh's port also opens the ports that the policy omits")
 		})
