@@ -119,18 +119,18 @@ func readMeshView(ctx context.Context, cluster *remote.Installation, namespace s
 func (v meshView) describe(p *corev1.Pod) workload {
 	w := workload{
 		Namespace: p.Namespace, Name: p.Name, Node: p.Spec.NodeName, ServiceAccount: cmp.Or(p.Spec.ServiceAccountName, "default"),
-		Meshed: mesh.IsEnrolled(p), MTLS: "none",
+		Meshed: mesh.IsEnrolled(p) && !mesh.IsUnconfirmed(p), MTLS: "none",
 	}
 	for _, policy := range v.policies[p.Namespace] {
 		if policy.Selects(p.Labels) && !mesh.IsFinished(p) {
 			w.Policies = append(w.Policies, policy.Name)
 		}
 	}
-	if !w.Meshed {
+	if !mesh.IsEnrolled(p) {
 		w.Reason, w.Message = v.whyNotMeshed(p)
 		return w
 	}
-	if v.settings != nil {
+	if w.Meshed && v.settings != nil {
 		w.Identity = mesh.Identity(v.settings.TrustDomain, p)
 	}
 	why, _ := v.exclusion(p)
@@ -138,6 +138,8 @@ func (v meshView) describe(p *corev1.Pod) workload {
 		w.Ports = v.ports(p)
 	}
 	switch labels, known := v.labels[p.Namespace]; {
+	case mesh.IsUnconfirmed(p):
+		w.MTLS = "unknown"
 	case len(w.Policies) > 0 && why == "":
 		w.MTLS = mesh.MTLSStrict
 	case !known:
@@ -150,6 +152,8 @@ func (v meshView) describe(p *corev1.Pod) workload {
 	switch {
 	case why == reasonMeshDisabled:
 		w.Reason, w.Message = "NotRemoved", `the mesh was disabled without removing it from the pod; run "aetherctl mesh remove"`
+	case mesh.IsUnconfirmed(p):
+		w.Reason, w.Message = reasonNoAgent, mesh.ConditionOf(p).Message
 	case v.lacksAgent(p):
 		w.Reason, w.Message = reasonNoAgent, "the pod's mesh connections may fail, because "+v.noAgent(p)
 	case why != "":
@@ -201,6 +205,8 @@ func (v meshView) whyNotMeshed(p *corev1.Pod) (reason, message string) {
 		return "Unknown", "the namespace's labels cannot be read; check that it has " + mesh.ManagedLabel + "=true"
 	case p.Spec.NodeName == "":
 		return "NotScheduled", "the pod has no node yet; see kubectl describe pod"
+	case c != nil && mesh.IsAgentless(c.Reason):
+		return reasonNoAgent, c.Message
 	case v.lacksAgent(p):
 		return reasonNoAgent, v.noAgent(p)
 	case c != nil:

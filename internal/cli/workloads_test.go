@@ -52,6 +52,14 @@ func TestWorkloadReasons(t *testing.T) {
 		"not yet":               {false, func(view, pod) {}, "none Pending"},
 		"labels are unreadable": {false, func(v view, _ pod) { v.labels = nil }, "none Unknown: the namespace's labels"},
 		"release is unreadable": {false, func(v view, _ pod) { v.settings, v.readyAgents = nil, nil }, "none Unknown: the pod belongs"},
+		"unconfirmed is not strict": {false, func(v view, p pod) {
+			v.labels["shop"][mesh.MTLSLabel] = "strict"
+			p.Status.Conditions = []corev1.PodCondition{{Type: mesh.Condition, Status: corev1.ConditionUnknown, Message: "rebooted"}}
+		}, "unknown NoReadyAgent: rebooted"},
+		"the agent was removed": {false, func(v view, p pod) {
+			clear(v.readyAgents)
+			p.Status.Conditions = []corev1.PodCondition{{Type: mesh.Condition, Status: corev1.ConditionFalse, Reason: mesh.ReasonAgentRemoved, Message: "selector"}}
+		}, "none NoReadyAgent: selector"},
 		"agent's reason": {false, func(_ view, p pod) {
 			p.Status.Conditions = []corev1.PodCondition{{Type: mesh.Condition, Status: corev1.ConditionFalse, Reason: "PortInUse", Message: "18008"}}
 		}, "none PortInUse: 18008"},

@@ -190,7 +190,7 @@ func (k *cluster) setupPods() (err error) {
 		return err
 	}
 	k.platform.pods, k.platform.clientPods = pods, pods.All
-	k.platform.podAddresses = pods.Addresses
+	k.platform.podAddresses, k.platform.agentNodes = pods.Addresses, pods.AgentNodes
 	k.platform.add("proxy pod watch", pods.Run)
 	return nil
 }

@@ -50,7 +50,7 @@ func (c *controller) setupDiscovery() (err error) {
 	}
 	var workloads server.Workloads
 	if c.cfg.mesh() {
-		workloads, err = enrollment.New(enrollment.Config{
+		service, err := enrollment.New(enrollment.Config{
 			TrustDomain: domain, Policy: mesh.Policy{ReleaseNamespace: namespace, Watched: c.cfg.namespaces(), ExcludedRuntimeClasses: c.cfg.MeshExcludedRuntimeClasses},
 			Objects: c.pipeline, Gateways: c.accounts, CA: c.ca, Conditions: c.platform.conditions, Denials: c.denials.list,
 			Successors: c.platform.successors, SPIRE: c.cfg.spireMesh(), Warn: c.events.Warn, Log: c.cfg.Log, Registerer: c.cfg.Metrics,
@@ -58,6 +58,8 @@ func (c *controller) setupDiscovery() (err error) {
 		if err != nil {
 			return err
 		}
+		workloads = service
+		c.platform.addLeader("pods without an agent", func(ctx context.Context) error { return service.Sweep(ctx, c.platform.agentNodes) })
 	}
 	var subscribeWait time.Duration // zero selects the default
 	if c.cfg.Standalone != nil {

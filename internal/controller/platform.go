@@ -50,6 +50,7 @@ type platform struct {
 	pods        status.Pods
 	conditions  enrollment.Conditions // set only if the mesh is enabled
 	successors  enrollment.Successors // likewise
+	agentNodes  func() (map[string]bool, bool)
 	recordEvent func(event.Event)
 	restored    relist.Trigger
 	sourceError func() error   // why the source has not synced yet

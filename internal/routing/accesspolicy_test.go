@@ -113,6 +113,18 @@ func TestAnInvalidAccessPolicyAllowsNothing(t *testing.T) {
 	}
 }
 
+func TestAnUnconfirmedPodDoesNotCountAsProtected(t *testing.T) {
+	r, _ := newShop(t)
+	pod := scheduledPod("shop", "rebooted")
+	pod.Status.Conditions = []corev1.PodCondition{{Type: mesh.Condition, Status: corev1.ConditionUnknown}}
+	r.apply(change(pod, object.Pod))
+	r.applyPolicy("all", `{podSelector: {}}`)
+	want := []configv1.UnprotectedPod{{Name: "rebooted", Reason: "Unconfirmed"}}
+	if diff := cmp.Diff(want, r.requireReasons("all", "Accepted PodsNotMeshed Progressing").Pods.UnprotectedPods); diff != "" {
+		t.Errorf("pods (-want +got):\n%s", diff)
+	}
+}
+
 func TestAccessPolicyStatus(t *testing.T) {
 	r, _ := newShop(t)
 	enrolled, optedOut, running := scheduledPod("shop", "enrolled"), scheduledPod("shop", "opted-out"), scheduledPod("shop", "running")

@@ -43,6 +43,15 @@ func NewAPI(config *rest.Config) (*API, error) {
 // Set implements [Conditions]. It reads the pod first, because the watch may not have delivered an
 // earlier write yet.
 func (a *API) Set(ctx context.Context, pod *corev1.Pod, want Condition) (changed bool, err error) {
+	return a.write(ctx, pod, want, false)
+}
+
+// Replace implements [Conditions].
+func (a *API) Replace(ctx context.Context, pod *corev1.Pod, want Condition) (changed bool, err error) {
+	return a.write(ctx, pod, want, true)
+}
+
+func (a *API) write(ctx context.Context, pod *corev1.Pod, want Condition, ifUnchanged bool) (changed bool, err error) {
 	pods := a.client.Pods(pod.Namespace)
 	stored, err := pods.Get(ctx, pod.Name, metav1.GetOptions{})
 	switch {
@@ -52,11 +61,14 @@ func (a *API) Set(ctx context.Context, pod *corev1.Pod, want Condition) (changed
 		return false, fmt.Errorf("get pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
 	change := conditionPatch(mesh.ConditionOf(stored), want, time.Now())
-	if change == nil {
+	if change == nil || ifUnchanged && conditionOf(stored) != conditionOf(pod) {
 		return false, nil
 	}
 	var patch statusPatch
 	patch.Metadata.UID, patch.Status.Conditions = pod.UID, []map[string]string{change}
+	if ifUnchanged {
+		patch.Metadata.ResourceVersion = stored.ResourceVersion
+	}
 	body, err := json.Marshal(patch)
 	if err != nil {
 		return false, fmt.Errorf("encode the condition of pod %s/%s: %w", pod.Namespace, pod.Name, err)
@@ -65,6 +77,8 @@ func (a *API) Set(ctx context.Context, pod *corev1.Pod, want Condition) (changed
 	switch {
 	case apierrors.IsNotFound(err), isUIDMismatch(err):
 		return false, ErrGone
+	case ifUnchanged && apierrors.IsConflict(err):
+		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("patch the status of pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
@@ -75,7 +89,8 @@ func (a *API) Set(ctx context.Context, pod *corev1.Pod, want Condition) (changed
 // UID is immutable, which makes it a precondition.
 type statusPatch struct {
 	Metadata struct {
-		UID types.UID `json:"uid"`
+		UID             types.UID `json:"uid"`
+		ResourceVersion string    `json:"resourceVersion,omitempty"`
 	} `json:"metadata"`
 	Status struct {
 		Conditions []map[string]string `json:"conditions"`

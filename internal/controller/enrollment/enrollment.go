@@ -1,7 +1,8 @@
 // Package enrollment handles the requests that an agent sends about a pod on its node: to sign the pod's SVID,
 // to write its Meshed condition, and to record an Event. It authorizes them against the controller's own
 // view of the pod, so a compromised node gains only the identities of the meshed pods that run on it.
-// Every controller replica handles requests. Package discovery/server authenticates the caller.
+// Every controller replica handles requests. Package discovery/server authenticates the caller. On a node
+// without an agent, the leader writes the conditions by itself.
 package enrollment
 
 import (
@@ -31,6 +32,8 @@ import (
 type Objects interface {
 	// Object returns the latest version of an object, or nil.
 	Object(k object.Key) object.Object
+	// Select returns the objects of a kind that keep accepts. keep must not call these methods.
+	Select(kind object.Kind, keep func(object.Object) bool) []object.Object
 	// Synced reports whether the initial list of objects is complete.
 	Synced() bool
 }
@@ -52,6 +55,8 @@ type Conditions interface {
 	// Set stores a pod's condition, or removes it if want has no reason, and reports whether that
 	// changed the pod. It returns ErrGone if no pod has that name and UID.
 	Set(ctx context.Context, pod *corev1.Pod, want Condition) (changed bool, err error)
+	// Replace is like Set, but changes nothing if the stored condition differs from that of pod.
+	Replace(ctx context.Context, pod *corev1.Pod, want Condition) (changed bool, err error)
 }
 
 // Config configures a Service. All fields except SPIRE, Successors, Log and Registerer are required.

@@ -16,7 +16,7 @@ import (
 	"aether.io/aether/internal/process/logkey"
 )
 
-// ReasonNotMeshed is the reason of the Event for a condition that becomes False. The note holds the
+// ReasonNotMeshed is the reason of the Event for a condition that becomes False or Unknown. The note holds the
 // agent's reason, because Event reasons are metric labels.
 const ReasonNotMeshed = "NotMeshed"
 
@@ -24,8 +24,16 @@ var validReason = regexp.MustCompile(`^[A-Z][A-Za-z0-9]{0,63}$`)
 
 // Condition is the content of a pod's Meshed condition. The zero value means that the pod has none.
 type Condition struct {
-	Meshed          bool
+	Meshed          bool // peers use mutual TLS
 	Reason, Message string
+}
+
+func conditionOf(pod *corev1.Pod) Condition {
+	c := mesh.ConditionOf(pod)
+	if c == nil {
+		return Condition{}
+	}
+	return Condition{Meshed: mesh.IsEnrolled(pod), Reason: c.Reason, Message: c.Message}
 }
 
 // Report handles the ReportWorkload RPC.
@@ -79,6 +87,8 @@ func (s *Service) recordEvent(pod *corev1.Pod, c Condition) {
 	switch {
 	case c.Meshed && c.Reason == mesh.ReasonEnrolledWhileRunning:
 		s.c.Warn(about, c.Reason, "the pod joined the mesh while running; its traffic was not protected until now, and connections that are already open stay unencrypted")
+	case c.state() == corev1.ConditionUnknown:
+		s.c.Warn(about, ReasonNotMeshed, "the pod may be outside the mesh: "+c.Reason+": "+c.Message)
 	case !c.Meshed && c.Reason != "":
 		s.c.Warn(about, ReasonNotMeshed, strings.TrimSuffix("the pod is not in the mesh: "+c.Reason+": "+c.Message, ": "))
 	}
@@ -89,6 +99,8 @@ func (c Condition) state() corev1.ConditionStatus {
 	switch {
 	case c.Reason == "":
 		return "Removed"
+	case c.Meshed && c.Reason == mesh.ReasonUnconfirmed:
+		return corev1.ConditionUnknown
 	case c.Meshed:
 		return corev1.ConditionTrue
 	}

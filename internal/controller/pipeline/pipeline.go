@@ -222,11 +222,16 @@ func (p *Pipeline) Object(k object.Key) object.Object {
 
 // Objects returns the latest versions of all objects of a kind, sorted by key.
 func (p *Pipeline) Objects(kind object.Kind) []object.Object {
+	return p.Select(kind, func(object.Object) bool { return true })
+}
+
+// Select is like Objects, but returns only those that keep accepts. keep must not call the Pipeline.
+func (p *Pipeline) Select(kind object.Kind, keep func(object.Object) bool) []object.Object {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var keys []object.Key
-	for k := range p.objects {
-		if k.Kind == kind {
+	for k, o := range p.objects {
+		if k.Kind == kind && keep(o) {
 			keys = append(keys, k)
 		}
 	}

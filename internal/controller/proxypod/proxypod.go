@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/kube/relist"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/routing/infra"
@@ -116,8 +117,8 @@ func trim(o any) (any, error) {
 			Namespace: p.Namespace, Name: p.Name, UID: p.UID, ResourceVersion: p.ResourceVersion, Labels: labels,
 			CreationTimestamp: p.CreationTimestamp, DeletionTimestamp: p.DeletionTimestamp,
 		},
-		Spec:   corev1.PodSpec{ServiceAccountName: p.Spec.ServiceAccountName},
-		Status: corev1.PodStatus{Phase: p.Status.Phase, StartTime: p.Status.StartTime, PodIPs: p.Status.PodIPs},
+		Spec:   corev1.PodSpec{ServiceAccountName: p.Spec.ServiceAccountName, NodeName: p.Spec.NodeName},
+		Status: corev1.PodStatus{Phase: p.Status.Phase, StartTime: p.Status.StartTime, PodIPs: p.Status.PodIPs, ContainerStatuses: mesh.TrimmedStatuses(p)},
 	}, nil
 }
 

@@ -20,7 +20,7 @@ func isMultus(path string) bool {
 func rejectMultus(first string) error {
 	dir := filepath.Dir(first)
 	paths, err := configFiles(dir)
-	errs := []error{fmt.Errorf("%s configures Multus, which the mesh does not support; remove Multus from the node, or label the node %s=%s",
+	errs := []error{fmt.Errorf("%s configures Multus, which the mesh does not support; remove Multus from the node, or move its managed pods and label the node %s=%s",
 		strings.TrimSuffix(first, convertedSuffix), mesh.AgentLabel, mesh.AgentDisabled), err}
 	for _, path := range paths {
 		if filepath.Base(path) == ownFile || isMultus(path) {

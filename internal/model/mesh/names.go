@@ -40,6 +40,17 @@ const (
 	ReasonEnrolledWhileRunning = "EnrolledWhileRunning"
 )
 
+// ReasonUnconfirmed is the reason of Condition=Unknown: the pod was enrolled, but may now have a sandbox without rules.
+const ReasonUnconfirmed = "Unconfirmed"
+
+// Reasons of Condition=False for a pod whose node has no agent.
+const (
+	// ReasonNoAgent means that no agent has enrolled the pod.
+	ReasonNoAgent = "NoAgent"
+	// ReasonAgentRemoved means that the node's last agent took the pod out of the mesh.
+	ReasonAgentRemoved = "AgentRemoved"
+)
+
 // Reasons of Condition=False for a pod that gets no SVID from SPIRE.
 const (
 	ReasonNoRegistrationEntry = "NoRegistrationEntry"

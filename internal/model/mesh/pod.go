@@ -106,8 +106,16 @@ func ConditionOf(pod *corev1.Pod) *corev1.PodCondition {
 // IsEnrolled reports whether peers must reach the pod over mutual TLS.
 func IsEnrolled(pod *corev1.Pod) bool {
 	c := ConditionOf(pod)
-	return c != nil && c.Status == corev1.ConditionTrue && !IsFinished(pod)
+	return c != nil && (c.Status == corev1.ConditionTrue || c.Status == corev1.ConditionUnknown) && !IsFinished(pod)
 }
+
+// IsUnconfirmed reports whether an enrolled pod may have lost its protection.
+func IsUnconfirmed(pod *corev1.Pod) bool {
+	return IsEnrolled(pod) && ConditionOf(pod).Status == corev1.ConditionUnknown
+}
+
+// IsAgentless reports whether a condition's reason means that the pod is outside the mesh for lack of an agent.
+func IsAgentless(reason string) bool { return reason == ReasonNoAgent || reason == ReasonAgentRemoved }
 
 // ServiceAccount returns the name of the pod's ServiceAccount.
 func ServiceAccount(pod *corev1.Pod) string { return cmp.Or(pod.Spec.ServiceAccountName, "default") }

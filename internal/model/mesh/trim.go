@@ -23,15 +23,11 @@ func Trim(pod *corev1.Pod) {
 		Spec: corev1.PodSpec{
 			NodeName: pod.Spec.NodeName, ServiceAccountName: pod.Spec.ServiceAccountName, HostNetwork: pod.Spec.HostNetwork, RuntimeClassName: pod.Spec.RuntimeClassName,
 		},
-		Status: corev1.PodStatus{PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs},
+		Status: corev1.PodStatus{PodIP: pod.Status.PodIP, PodIPs: pod.Status.PodIPs, ContainerStatuses: TrimmedStatuses(pod)},
 	}
 	for _, port := range ProbePorts(pod) {
 		probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(int32(port))}}}
 		out.Spec.Containers = append(out.Spec.Containers, corev1.Container{ReadinessProbe: probe})
-	}
-	if at := Started(pod); !at.IsZero() {
-		running := &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at)}
-		out.Status.ContainerStatuses = []corev1.ContainerStatus{{State: corev1.ContainerState{Running: running}}}
 	}
 	if IsFinished(pod) {
 		out.Status.Phase = pod.Status.Phase
@@ -45,6 +41,15 @@ func Trim(pod *corev1.Pod) {
 		}
 	}
 	*pod = out
+}
+
+// TrimmedStatuses returns the smallest container statuses that preserve the result of [Started].
+func TrimmedStatuses(pod *corev1.Pod) []corev1.ContainerStatus {
+	at := Started(pod)
+	if at.IsZero() {
+		return nil
+	}
+	return []corev1.ContainerStatus{{State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at)}}}}
 }
 
 // Started returns when the pod's newest running container started, or the zero time if none runs.

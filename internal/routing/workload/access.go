@@ -62,9 +62,12 @@ func (r *Records) restrict(c *incremental.Node, pod *corev1.Pod, node scope.Scop
 			w.Access.Grants = append(w.Access.Grants, &meshv1.Grant{Principal: g.Principal, Port: g.Port})
 		}
 		// A pod that is neither enrolled nor has an address is starting, and accepts no connection yet.
-		if mesh.IsEnrolled(pod) {
+		switch {
+		case mesh.IsUnconfirmed(pod):
+			state.Unprotected = mesh.ReasonUnconfirmed
+		case mesh.IsEnrolled(pod):
 			state.Node, state.Record = node, resource.Name{TypeURL: workloadType, Name: w.GetUid()}
-		} else if len(w.GetIps()) > 0 {
+		case len(w.GetIps()) > 0:
 			state.Unprotected = notEnrolled
 		}
 	}

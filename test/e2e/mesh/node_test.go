@@ -5,6 +5,7 @@ package mesh_test
 import (
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -225,6 +226,10 @@ func (r *nodeRig) unprotectedStart() {
 	// The kubelet cannot mount a file as the registry directory, so the agent starts after the server.
 	r.onNode(extraNode, fmt.Sprintf("mv %[1]s %[1]s.saved; touch %[1]s", registry), "")
 	r.reboot(true)
+	r.awaitText("the server's reason", mesh.ReasonUnconfirmed, r.reason)
+	if _, _, err := (request{dial: r.from("client"), address: net.JoinHostPort(r.podIP("server"), "8080")}).send(r.Context()); err == nil {
+		r.Error("a meshed caller fell back to plaintext")
+	}
 	r.onNode(extraNode, fmt.Sprintf("rm %[1]s; mv %[1]s.saved %[1]s", registry), "")
 	r.awaitText("the server's Events", "event/", r.events)
 	r.awaitMeshCall()

@@ -41,6 +41,7 @@ func TestANodeWithoutAnAgentIsCleaned(t *testing.T) {
 	r.Eventually(func(context.Context) string { return r.onNode(extraNode, remains, "") })
 	r.awaitCaller(r.from("client"), r.ServiceAddress("server", "80"), "")
 	r.replaceServer() // a managed pod starts without the agent
+	r.awaitText("the new server's reason", mesh.ReasonNoAgent, r.reason)
 
 	t.Log("the node matches again")
 	r.Kubectl("label", "node", extraNode.Name(), label+"-")

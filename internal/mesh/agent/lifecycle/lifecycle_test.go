@@ -110,8 +110,8 @@ func TestLifecycle(t *testing.T) {
 			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled},
 		}},
 		"an enrolled pod whose new sandbox started without the plugin is reported, and strict at once": {Discovered(start), inherited, []step{
-			{phase: Starting, listeners: AllListeners},
-			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict},
+			{phase: Starting, listeners: AllListeners, condition: mesh.ReasonUnconfirmed},
+			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict, condition: mesh.ReasonUnconfirmed},
 			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolledWhileRunning},
 		}},
 		"a pod leaves in order": {settled, inMesh, []step{

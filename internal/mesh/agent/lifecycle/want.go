@@ -15,7 +15,7 @@ const (
 	ReasonListenerRejected     = "ListenerRejected"
 	ReasonCaptureFailed        = "CaptureFailed"
 	ReasonUnsupportedNetwork   = "UnsupportedNetworkStack"
-	ReasonAgentRemoved         = "AgentRemoved"
+	ReasonAgentRemoved         = mesh.ReasonAgentRemoved
 )
 
 // Listeners selects a pod's Envoy listeners.
@@ -89,13 +89,15 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 	case s.Phase == Enrolled && s.AtStart:
 		return &Condition{Meshed: true, Reason: ReasonEnrolled}
 	case s.Phase == Enrolled:
-		// The controller records an Event only if the condition changes, so the message differs for each sandbox.
-		return &Condition{Meshed: true, Reason: ReasonEnrolledWhileRunning, Message: "Connections that were open before the enrollment of sandbox " + f.Sandbox + " stay outside the mesh."}
+		return new(enrolledWhileRunning(f.Sandbox))
 	case s.Phase == Absent && s.overdue(t, now):
 		return &Condition{Reason: ReasonNamespaceNotFound, Message: "The agent cannot find the pod's network namespace. Restart the pod, or check the agent's --netns-dir: " +
 			clip(cmp.Or(f.SearchError, "the pod's sandbox was deleted"))}
 	case s.Phase == Blocked && s.rulesApplied(f) && f.SVIDFailure.Rejected:
 		return &Condition{Reason: f.SVIDFailure.Reason, Message: "The pod cannot start, call meshed pods or be called: " + clip(f.SVIDFailure.Message)}
+	case f.Condition.Meshed && s.Unannounced && f.Condition != enrolledWhileRunning(f.Sandbox): // it describes an earlier sandbox
+		return &Condition{Meshed: true, Reason: mesh.ReasonUnconfirmed, Message: "The pod restarted without the CNI plugin. " +
+			"Strict mode and AccessPolicies do NOT protect it until the agent has enrolled it. If this lasts, check the node's agent pod."}
 	case f.Condition.Meshed:
 		return nil // peers must not fall back to plaintext because of a failure
 	case s.Phase == Pending && s.overdue(t, now) && f.SVIDFailure.Reason != "" && !f.SVIDFailure.Rejected:
@@ -106,6 +108,11 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 		return &Condition{Reason: ReasonCaptureFailed, Message: "The agent cannot write the pod's nftables rules: " + clip(f.RulesError)}
 	}
 	return nil
+}
+
+// enrolledWhileRunning names the sandbox, because the controller records an Event only if the condition changes.
+func enrolledWhileRunning(sandbox string) Condition {
+	return Condition{Meshed: true, Reason: ReasonEnrolledWhileRunning, Message: "Connections that were open before the enrollment of sandbox " + sandbox + " stay outside the mesh."}
 }
 
 // clip limits an error in a condition's message to 400 characters.
