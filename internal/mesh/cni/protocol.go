@@ -56,7 +56,7 @@ func call(ctx context.Context, socket string, req request, timeout time.Duration
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
 	if err != nil {
-		return response{}, fmt.Errorf("aether-agent is not running on this node: %w", err)
+		return response{}, fmt.Errorf(`aether-agent is not running on this node (if Aether is uninstalled, run "aetherctl mesh remove"): %w`, err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
