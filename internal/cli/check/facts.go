@@ -91,6 +91,7 @@ type managedPod struct {
 	name, node string
 	namespace  string
 	labels     map[string]string
+	start      podStart
 	failure    string // the reason of a Meshed condition that is not true
 }
 

@@ -192,7 +192,7 @@ func (g *gatherer) gatherManagedPods(ctx context.Context) {
 			if p.Spec.NodeName == "" || p.DeletionTimestamp != nil || policy.ExcludeInManagedNamespace(p) != "" {
 				return
 			}
-			m := managedPod{name: p.Namespace + "/" + p.Name, node: p.Spec.NodeName, namespace: p.Namespace, labels: p.Labels}
+			m := managedPod{name: p.Namespace + "/" + p.Name, node: p.Spec.NodeName, namespace: p.Namespace, labels: p.Labels, start: startOf(p, &n)}
 			if c := mesh.ConditionOf(p); c != nil && c.Status != corev1.ConditionTrue {
 				m.failure = cmp.Or(c.Reason, "Unknown")
 			}

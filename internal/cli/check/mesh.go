@@ -53,7 +53,7 @@ func checkRegistrar(f *facts, v *verdict) {
 func checkPlugin(f *facts, v *verdict) {
 	const fix = "set mesh.cni.binDir and mesh.cni.confDir to the directories of the node's CNI (" + platformPage + ")"
 	f.clientsKnown(v)
-	installed := 0
+	installed, newest := 0, f.newestPods()
 	for _, p := range f.clientsOf(agentRole) {
 		mount := f.event(p, "FailedMount")
 		switch why := p.failed(pluginCheck); {
@@ -63,6 +63,9 @@ func checkPlugin(f *facts, v *verdict) {
 			v.fail("the CNI plugin is not installed: %s", why).about("Node " + p.Spec.NodeName).fix("change the node's CNI as the message says (docs/reference/mesh-cni.md)")
 		case why != "":
 			v.fail("the CNI plugin is not installed: %s", why).about("Node " + p.Spec.NodeName).fix(fix)
+		case newest[p.Spec.NodeName].start.bypassedAgent(p):
+			v.warn("the container runtime did not call the installed CNI plugin for Pod %s, which started outside the mesh", newest[p.Spec.NodeName].name).
+				about("Node " + p.Spec.NodeName).fix(fix)
 		case p.ready: // an agent is not Ready without the plugin
 			installed++
 		}
