@@ -3,6 +3,7 @@
 package chart_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -14,6 +15,10 @@ import (
 
 func TestPodsLongGitOpsGuide(t *testing.T) {
 	r, address := serving(t)
+	t.Cleanup(func() { // once Helm owns the class again, Argo CD gives up its fields, which would conflict in later tests
+		class := "---\n{apiVersion: gateway.networking.k8s.io/v1, kind: GatewayClass, metadata: {name: " + r.Class + "}}"
+		must.Get(r.Cluster.Kubectl(context.WithoutCancel(t.Context()), class, "apply", "--server-side", "--field-manager="+argoManager, "-f", "-"))(t)
+	})
 	r.RestoreAfter()
 	helmDo(r, "upgrade", release.Name, chart(r), "--reuse-values", "--set", "mesh.removal.drainSeconds=0")
 	uninstall(r)
@@ -29,7 +34,7 @@ func TestPodsLongGitOpsGuide(t *testing.T) {
 	// Helm cannot adopt the objects without conflicts. The Gateway still uses the class.
 	t.Cleanup(func() {
 		aether.deleteExcept(map[string]string{"GatewayClass /" + r.Class: "kept"})
-		r.System("delete", "configmap", "aether-seeded", "--ignore-not-found")
+		r.System("delete", "configmap/aether-seeded", "meshconfig/default", "--ignore-not-found")
 	})
 	rollOut := func() {
 		t.Helper()

@@ -18,6 +18,9 @@ import (
 	"aether.io/aether/test/framework/must"
 )
 
+// argoManager is the field manager of Argo CD.
+const argoManager = "argocd-controller"
+
 const (
 	guideValues = "aether/values.yaml"
 	guideImages = "aether/images.yaml"
@@ -110,7 +113,7 @@ func (g gitRepository) argoApplications(kubectl kubectlFunc) (apps []*applicatio
 		for _, file := range a.Spec.Source.Helm.ValueFiles {
 			args = append(args, "--values", g.path(a.Spec.Source.Path, file))
 		}
-		apps = append(apps, &application{t: g.t, kubectl: kubectl, manager: "argocd-controller", helmArgs: args, prune: a.Spec.SyncPolicy.Automated.Prune, skipHooks: true})
+		apps = append(apps, &application{t: g.t, kubectl: kubectl, manager: argoManager, helmArgs: args, prune: a.Spec.SyncPolicy.Automated.Prune, skipHooks: true})
 	}
 	return apps
 }
