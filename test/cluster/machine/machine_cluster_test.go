@@ -27,7 +27,7 @@ const messy = `
 set -e
 mount -t tmpfs messy /run/lock
 touch /var/lib/messy /etc/messy
-ip link add messy0 type veth peer name messy1
+ip link show messy0 || ip link add messy0 type veth peer name messy1
 cat /proc/sys/vm/overcommit_memory > /var/lib/tunable
 echo 7 > /proc/sys/vm/overcommit_memory
 mkdir -p /sys/fs/cgroup/pids/inner
