@@ -60,7 +60,7 @@ type facts struct {
 	managedPods  fact[[]managedPod]
 	registries   []fact[registry] // the answers of the running registrars with the etcd backend
 
-	networkPolicies fact[[]networkingv1.NetworkPolicy] // of the managed namespaces
+	networkPolicies fact[[]networkingv1.NetworkPolicy] // listed only in managed namespaces
 
 	nodes     fact[[]corev1.Node]
 	network   network
