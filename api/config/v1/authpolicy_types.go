@@ -53,6 +53,14 @@ type AuthPolicySpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(t, t.group == 'gateway.networking.k8s.io' && t.kind in ['Gateway', 'ListenerSet', 'HTTPRoute', 'GRPCRoute'])",message="each target must be a Gateway, ListenerSet, HTTPRoute or GRPCRoute of group gateway.networking.k8s.io"
 	TargetRefs []gatewayv1.LocalPolicyTargetReferenceWithSectionName `json:"targetRefs"`
 
+	// Applies the policy even where a more specific one exists. That policy cannot replace or lift its settings.
+	// +optional
+	Binding bool `json:"binding,omitempty"`
+
+	// Keeps the settings of less specific policies that this policy does not set. By default, it replaces them all.
+	// +optional
+	Merge bool `json:"merge,omitempty"`
+
 	// Allows every request. Use it to exempt a target from a less specific policy.
 	// +optional
 	Public bool `json:"public,omitempty"`

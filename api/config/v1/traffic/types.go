@@ -51,6 +51,14 @@ type TrafficPolicySpec struct {
 	// +kubebuilder:validation:items:XValidation:rule="self.group == 'gateway.networking.k8s.io' && self.kind in ['Gateway', 'ListenerSet', 'HTTPRoute', 'GRPCRoute']",message="a target must be a Gateway, ListenerSet, HTTPRoute or GRPCRoute of group gateway.networking.k8s.io"
 	TargetRefs []gatewayv1.LocalPolicyTargetReferenceWithSectionName `json:"targetRefs"`
 
+	// Applies the policy even where a more specific one exists. That policy cannot replace or lift its settings.
+	// +optional
+	Binding bool `json:"binding,omitempty"`
+
+	// Keeps the settings of less specific policies that this policy does not set. By default, it replaces them all.
+	// +optional
+	Merge bool `json:"merge,omitempty"`
+
 	// Compression of responses.
 	// +optional
 	Compression *Compression `json:"compression,omitempty"`
