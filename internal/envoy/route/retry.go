@@ -64,7 +64,7 @@ const RetriableCarrier = "proxy-connection"
 // connection. The backends' clusters must omit their retry policy if Backoff is set, and only then.
 type Retry struct {
 	Attempts uint32        // retries after the first attempt, at most MaxRetries
-	Codes    []uint32      // response statuses that are retried
+	Codes    []uint32      // response statuses that are retried; see [GRPCStatus] for gRPC routes
 	Backoff  time.Duration // average wait before a retry; 0 retries at once
 	PerTry   time.Duration // limit of one attempt, until its response starts; 0 disables it
 }
@@ -80,6 +80,35 @@ func (r *Retry) check() error {
 		return check.Within("backoff", err)
 	}
 	return check.Within("timeout of an attempt", checkTimeout(r.PerTry))
+}
+
+// GRPCStatus returns the gRPC status that an HTTP status stands for in [Retry.Codes], or "" if Envoy can retry
+// no such status. The pairs are those of google.rpc.Code, plus 502, which gRPC clients report as UNAVAILABLE.
+func GRPCStatus(code uint32) string {
+	switch code {
+	case 429:
+		return "RESOURCE_EXHAUSTED"
+	case 499:
+		return "CANCELLED"
+	case 500:
+		return "INTERNAL"
+	case 502, 503:
+		return "UNAVAILABLE"
+	case 504:
+		return "DEADLINE_EXCEEDED"
+	}
+	return ""
+}
+
+// GRPCStatuses returns the statuses that are retried on a gRPC route.
+func (r *Retry) GRPCStatuses() []string {
+	var list []string
+	for _, code := range r.Codes {
+		if status := GRPCStatus(code); status != "" && !slices.Contains(list, status) {
+			list = append(list, status)
+		}
+	}
+	return list
 }
 
 // longestWait returns the upper bound of the wait before a retry. Envoy draws each wait at random from zero
@@ -101,7 +130,7 @@ func (r *Retry) Total() time.Duration {
 // apply configures retries on a route that forwards to a backend. A cluster's retry policy overrides a route's,
 // except for the timeout of an attempt. The other settings therefore travel in headers, which the router adds to
 // the policy and then removes.
-func (r *Retry) apply(p *wire.Packer, m *routev3.Route) {
+func (r *Retry) apply(p *wire.Packer, m *routev3.Route, grpc bool) {
 	if r == nil {
 		return
 	}
@@ -114,6 +143,10 @@ func (r *Retry) apply(p *wire.Packer, m *routev3.Route) {
 			codes[i] = fmt.Sprint(code)
 		}
 		m.RequestHeadersToAdd = append(m.RequestHeadersToAdd, header("x-envoy-retriable-status-codes", strings.Join(codes, ","), overwrite))
+	}
+	if statuses := r.GRPCStatuses(); grpc && len(statuses) > 0 {
+		conditions := strings.ToLower(strings.ReplaceAll(strings.Join(statuses, ","), "_", "-"))
+		m.RequestHeadersToAdd = append(m.RequestHeadersToAdd, header("x-envoy-retry-grpc-on", conditions, overwrite))
 	}
 	switch {
 	case r.Backoff > 0:

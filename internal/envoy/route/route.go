@@ -145,7 +145,7 @@ func (s share) requestRoutes(vhost Host) ([]*routev3.Route, error) {
 			s.applyHeaderChanges(m)
 		}
 		var packer wire.Packer
-		s.Retry.apply(&packer, m)
+		s.Retry.apply(&packer, m, s.GRPC)
 		packer.Check(s.applyCORS(m))
 		s.applySession(&packer, m, vhost)
 		return []*routev3.Route{m}, packer.Err()
