@@ -28,6 +28,7 @@ import (
 type Session struct {
 	Name   string        // the first token's name; the second token's name has the suffix "-backend"
 	Header bool          // the tokens are headers instead of cookies, and Name is in lower case
+	Path   string        // path of the cookies, the same for all routes that share the session; empty means "/"
 	MaxAge time.Duration // lifetime of the cookies, rounded up to seconds; 0 keeps them until the browser closes
 }
 
@@ -40,14 +41,20 @@ func (s Session) check() error {
 	if err := check.Token(s.Name); err != nil {
 		return check.Within(fmt.Sprintf("cookie %q", s.Name), err)
 	}
+	if s.Path != "" && !validCookiePath.MatchString(s.Path) {
+		return check.Invalid(fmt.Sprintf("cookie path %q", s.Path), "must start with / and contain only visible ASCII characters other than ;")
+	}
 	return check.Within("lifetime", check.Duration(s.MaxAge))
 }
+
+// validCookiePath matches the Path attributes that a request can match (RFC 6265, sections 4.1.1 and 5.2.4).
+var validCookiePath = regexp.MustCompile(`^/[!-:<-~]*$`)
 
 // plainPath matches the paths that need no escaping in a cookie, and that have only one spelling.
 var plainPath = regexp.MustCompile(`^/[A-Za-z0-9._~/-]*$`)
 
-// cookiePath returns the path of a route's cookies, which keeps the sessions of rules apart (GEP-1619).
-func (p PathMatch) cookiePath() string {
+// CookiePath returns a cookie path that covers all requests that p matches.
+func (p PathMatch) CookiePath() string {
 	switch {
 	case p.Kind == PathRegex || !plainPath.MatchString(p.Value):
 		return "/"
@@ -61,7 +68,7 @@ func (p PathMatch) cookiePath() string {
 // whenever a user follows a link from another site.
 func (r Route) cookie(vhost Host) *httpv3.Cookie {
 	m := &httpv3.Cookie{
-		Name: r.Session.Name, Path: r.Path.cookiePath(),
+		Name: r.Session.Name, Path: cmp.Or(r.Session.Path, "/"),
 		Ttl:        durationpb.New((r.Session.MaxAge + time.Second - 1).Truncate(time.Second)),
 		Attributes: []*httpv3.CookieAttribute{{Name: "SameSite", Value: "Lax"}},
 	}

@@ -1,6 +1,7 @@
 package httprule
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -16,8 +17,13 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
+// CookiePathSeparator separates the name of a cookie from its path in SessionPersistence.SessionName. The Go
+// type has no field for the cookie.path of Gateway API v1.7. The name may be empty.
+const CookiePathSeparator = "; Path="
+
 // compileSession compiles the session persistence of the named rule, or returns nil if it has none.
-func compileSession(in *gatewayv1.SessionPersistence, rule string, refs *references) (*route.Session, condition.Problem) {
+func compileSession(r *Rule, rule string, refs *references) (*route.Session, condition.Problem) {
+	in := r.Session
 	if in == nil {
 		return nil, condition.Problem{}
 	}
@@ -26,12 +32,13 @@ func compileSession(in *gatewayv1.SessionPersistence, rule string, refs *referen
 	if !invalid.IsZero() {
 		return nil, invalid.At(timeoutField)
 	}
-	name := ptr.Deref(in.SessionName, "aether-session-"+digest(rule))
 	switch kind := ptr.Deref(in.Type, gatewayv1.CookieBasedSessionPersistence); kind {
 	case gatewayv1.CookieBasedSessionPersistence:
-		return &route.Session{Name: name, MaxAge: lifetime}, condition.Problem{}
+		name, path := sessionCookie(r, rule)
+		return &route.Session{Name: name, Path: path, MaxAge: lifetime}, condition.Problem{}
 	case gatewayv1.HeaderBasedSessionPersistence:
-		if name = strings.ToLower(name); hcm.ControlsRequest(name) || hcm.ControlsResponse(name) {
+		name := strings.ToLower(ptr.Deref(in.SessionName, defaultSessionName(rule)))
+		if hcm.ControlsRequest(name) || hcm.ControlsResponse(name) {
 			refs.warn("sessionPersistence.sessionName", condition.Problemf(ReasonFieldIgnored,
 				"the rule has no sessions, because the proxy manages the header %q; choose another name", name))
 			return nil, condition.Problem{}
@@ -43,6 +50,35 @@ func compileSession(in *gatewayv1.SessionPersistence, rule string, refs *referen
 	default:
 		return nil, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "session type %s is unknown", kind).At("sessionPersistence.type")
 	}
+}
+
+func defaultSessionName(owner string) string { return "aether-session-" + digest(owner) }
+
+// sessionCookie returns the name and path of a rule's cookie. The default path is the longest that covers all
+// matches, so that they share the session and other rules do not (GEP-1619).
+func sessionCookie(r *Rule, rule string) (name, path string) {
+	name, path, _ = strings.Cut(ptr.Deref(r.Session.SessionName, ""), CookiePathSeparator)
+	if path == "" {
+		for _, m := range r.Matchers {
+			own := m.Path.CookiePath()
+			path = commonPath(cmp.Or(path, own), own)
+		}
+	}
+	// A browser may still have a cookie for the path of one match. Under the same name, it would hide the new one.
+	if slices.ContainsFunc(r.Matchers, func(m Matcher) bool { return m.Path.CookiePath() != path }) {
+		rule += CookiePathSeparator + path
+	}
+	return cmp.Or(name, defaultSessionName(rule)), path
+}
+
+// commonPath returns the leading segments that two absolute paths share.
+func commonPath(a, b string) string {
+	x, y := strings.Split(a, "/"), strings.Split(b, "/")
+	n := 0
+	for n < min(len(x), len(y)) && x[n] == y[n] {
+		n++
+	}
+	return cmp.Or(strings.Join(x[:n], "/"), "/")
 }
 
 // digest returns a short token for a name. Clients store it, so the function must never change.

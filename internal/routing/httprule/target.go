@@ -60,7 +60,7 @@ func compileTarget(r *Rule, name string, refs *references) (t envoy.Route, inval
 	own, badFilter := compileFilters(r.Filters, "filters", refs)
 	backends, badBackend := compileBackends(r, own, refs)
 	retry, badRetry := compileRetry(r.Retry, refs)
-	session, badSession := compileSession(r.Session, name, refs)
+	session, badSession := compileSession(r, name, refs)
 	t = envoy.Route{Filters: own.Filters, Backends: backends, Retry: retry, Session: session}
 	invalid = cmp.Or(badFilter, badBackend, badRetry, badSession, setTimeouts(&t, r.Timeouts))
 	if own.unresolved {

@@ -24,11 +24,13 @@ spec:
   hostnames: [%[2]s.example.com]
   rules:
   - sessionPersistence: {%s}
+    matches: %s
     backendRefs: [{name: stable, port: 80, weight: %d}, {name: canary, port: 80, weight: %d}]
 `
-	return fmt.Sprintf(text, "HTTPRoute", "cookie", "absoluteTimeout: 1h, cookieConfig: {lifetimeType: Permanent}", stable, canary) +
-		fmt.Sprintf(text, "HTTPRoute", "header", "type: Header, sessionName: X-Session", stable, canary) +
-		fmt.Sprintf(text, "GRPCRoute", "grpc", "type: Header, sessionName: X-Session", stable, canary)
+	const paths, services = "[{path: {value: /shop.Cart}}, {path: {value: /shop.Stock}}]", "[{method: {service: shop.Cart}}, {method: {service: shop.Stock}}]"
+	return fmt.Sprintf(text, "HTTPRoute", "cookie", "absoluteTimeout: 1h, cookieConfig: {lifetimeType: Permanent}", paths, stable, canary) +
+		fmt.Sprintf(text, "HTTPRoute", "header", "type: Header, sessionName: X-Session", paths, stable, canary) +
+		fmt.Sprintf(text, "GRPCRoute", "grpc", "type: Header, sessionName: X-Session", services, stable, canary)
 }
 
 // pods returns a Service with an HTTP/2 endpoint for each name.
@@ -54,17 +56,21 @@ type session struct {
 	host    string
 	browser *http.Client
 	headers http.Header
+	visits  int
 }
 
 func (w *rig) newSession(host string) *session {
 	jar, _ := cookiejar.New(nil) // cannot fail without options
-	return &session{w, host, &http.Client{Jar: jar, Timeout: waitTimeout}, http.Header{}}
+	return &session{w, host, &http.Client{Jar: jar, Timeout: waitTimeout}, http.Header{}, 0}
 }
 
-// visit returns the endpoint that responded, and whether the response changed the session.
+// visit returns the endpoint that responded, and whether the response changed the session. Visits alternate
+// between the matches of the rule.
 func (s *session) visit() (pod string, changed bool) {
 	s.t.Helper()
-	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.url(port)+"/shop.Cart/Get", http.NoBody)
+	s.visits++
+	path := []string{"/shop.Cart/Get", "/shop.Stock/Get"}[s.visits%2]
+	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.url(port)+path, http.NoBody)
 	if err != nil {
 		s.t.Fatal(err)
 	}
