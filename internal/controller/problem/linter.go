@@ -51,7 +51,7 @@ type Linter struct {
 	foreign map[string][]*foreign.Object // by file
 	stale   bool
 
-	tlsPolicies int // BackendTLSPolicies among the objects
+	candidates int // the objects that can cause a warning
 }
 
 // NewLinter returns a Linter without objects.
@@ -63,9 +63,7 @@ func NewLinter(c LinterConfig) *Linter {
 func (l *Linter) Observe(changes []object.Change) {
 	l.update(func() {
 		for _, c := range changes {
-			if c.Key.Kind == object.BackendTLSPolicy {
-				l.countTLSPolicy(c)
-			}
+			l.countCandidate(c)
 			if l.objects[c.Key] = c.Object; c.Object == nil {
 				delete(l.objects, c.Key)
 			}
@@ -73,13 +71,13 @@ func (l *Linter) Observe(changes []object.Change) {
 	})
 }
 
-// countTLSPolicy updates tlsPolicies for a change that is about to be applied. The caller holds mu.
-func (l *Linter) countTLSPolicy(c object.Change) {
-	if l.objects[c.Key] != nil {
-		l.tlsPolicies--
+// countCandidate updates candidates for a change that is about to be applied. The caller holds mu.
+func (l *Linter) countCandidate(c object.Change) {
+	if analyze.MayWarn(l.objects[c.Key]) {
+		l.candidates--
 	}
-	if c.Object != nil {
-		l.tlsPolicies++
+	if analyze.MayWarn(c.Object) {
+		l.candidates++
 	}
 }
 
@@ -137,7 +135,7 @@ func (l *Linter) snapshot() (documents []analyze.Document, changed bool) {
 		return nil, false
 	}
 	l.stale = false
-	if len(l.foreign) == 0 && l.tlsPolicies == 0 { // analyze.Warnings reports only on their targets
+	if len(l.foreign) == 0 && l.candidates == 0 {
 		return nil, true
 	}
 	documents = make([]analyze.Document, 0, len(l.objects)+len(l.foreign))

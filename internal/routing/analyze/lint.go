@@ -48,6 +48,7 @@ func (a *analysis) lint() {
 		}
 	}
 	a.lintCertificates()
+	a.lintRetryCodes()
 	a.shadows()
 }
 

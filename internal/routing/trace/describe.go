@@ -68,7 +68,11 @@ func describeFilters(r route.Route, backend func(string) string) []Filter {
 		list = append(list, Filter{Type: "Timeout", Detail: r.Timeout.String()})
 	}
 	if r.Retry != nil {
-		list = append(list, Filter{Type: "Retry", Detail: fmt.Sprintf("attempts %d, codes %v", r.Retry.Attempts, r.Retry.Codes)})
+		detail := fmt.Sprintf("attempts %d, codes %v", r.Retry.Attempts, r.Retry.Codes)
+		if r.GRPC {
+			detail += fmt.Sprintf(", gRPC statuses %v", r.Retry.GRPCStatuses())
+		}
+		list = append(list, Filter{Type: "Retry", Detail: detail})
 	}
 	if r.Session != nil {
 		list = append(list, Filter{Type: "SessionPersistence", Detail: r.Session.Name})

@@ -2,6 +2,9 @@ package code
 
 import "aether.io/aether/internal/model/object"
 
+// RetryCodeUnused is reported by the analysis itself, without a status condition.
+const RetryCodeUnused ID = "AET3320"
+
 // effects returns the codes for parts of an accepted route that have no effect.
 func effects() []Code {
 	const effective = "config.aether.io/Effective"
@@ -23,6 +26,11 @@ func effects() []Code {
 			Meaning: "The proxy cannot apply the setting as written, for example because it exceeds a limit or because the route's parent is a Service. The rest of the rule is served.",
 			Fix:     "Change or remove the field that the message names.",
 			From:    []Condition{{object.HTTPRoute, effective, "FieldIgnored"}},
+		},
+		{
+			ID: RetryCodeUnused, Severity: Warning, Title: "a retry code has no effect on gRPC calls",
+			Meaning: "The TrafficPolicy targets only GRPCRoutes. A gRPC server reports an error with HTTP status 200 and a gRPC status, and the proxy can retry only five of those statuses.",
+			Fix:     "Use 429 for RESOURCE_EXHAUSTED, 499 for CANCELLED, 500 for INTERNAL, 503 for UNAVAILABLE or 504 for DEADLINE_EXCEEDED.",
 		},
 		{
 			ID: "AET2130", Severity: Warning, Title: "a TLSRoute, TCPRoute or UDPRoute is shadowed by another",
