@@ -4,6 +4,7 @@ package traffic
 
 import (
 	"fmt"
+	"slices"
 
 	brotliv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/compression/brotli/compressor/v3"
 	gzipv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/compression/gzip/compressor/v3"
@@ -41,14 +42,19 @@ func (c Content) Chains() ([]stage.Chain, error) {
 	if c.MaxRequestBytes > 0 {
 		filters = append(filters, &bodyv3.BodySizeLimit{MaxRequestBytes: wrapperspb.UInt64(c.MaxRequestBytes)})
 	}
+	var compressors []wire.Message
 	for i, coding := range c.Codings {
 		m, err := c.compressor(coding)
 		if err != nil {
 			return nil, err
 		}
 		m.ChooseFirst = i == 0
-		filters = append(filters, m)
+		compressors = append(compressors, m)
 	}
+	if slices.Contains(c.Codings, Zstd) {
+		compressors = markStreamed(compressors)
+	}
+	filters = append(filters, compressors...)
 	if len(filters) == 0 {
 		return nil, nil
 	}
@@ -69,7 +75,11 @@ func (c Content) compressor(coding Coding) (*compressorv3.Compressor, error) {
 		return nil, fmt.Errorf("compression algorithm %q is unknown", coding)
 	}
 	responses := &compressorv3.Compressor_CommonDirectionConfig{MinContentLength: wrapperspb.UInt32(c.MinBytes)}
-	for _, t := range c.MediaTypes {
+	types := c.MediaTypes
+	if coding != Zstd && slices.Contains(c.Codings, Zstd) {
+		types = withStreamedTypes(types)
+	}
+	for _, t := range types {
 		responses.ContentTypeMatcher = append(responses.ContentTypeMatcher, &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Exact{Exact: t}, IgnoreCase: true})
 	}
 	var packer wire.Packer
