@@ -78,8 +78,22 @@ func implementedFeatures() []gatewayapi.Feature {
 	for _, k := range PolicyKinds() {
 		add(k.Kind, k.Features...)
 	}
+	list = withNamesOfV17(list)
 	slices.SortFunc(list, func(a, b gatewayapi.Feature) int { return cmp.Compare(a.Name, b.Name) })
 	return list
+}
+
+// withNamesOfV17 applies the changes to feature names in Gateway API v1.7.
+func withNamesOfV17(list []gatewayapi.Feature) []gatewayapi.Feature {
+	for i, f := range list {
+		if f.Name == features.SupportHTTPRouteRetry || f.Name == features.SupportHTTPRouteRetryBackendTimeout {
+			list[i].Until = 6
+		}
+	}
+	return append(list,
+		gatewayapi.Feature{Name: "GRPCRouteRequestHeaderModifier", Kind: "GRPCRoute", Since: 7},
+		gatewayapi.Feature{Name: "HTTPRouteBackendURLRewrite", Kind: object.HTTPRoute, Since: 7},
+		gatewayapi.Feature{Name: "HTTPRouteRetryCodes", Kind: object.HTTPRoute, Field: "spec.rules.retry", Since: 7})
 }
 
 // featureFields returns the field that a feature needs, if some supported release lacks that field.

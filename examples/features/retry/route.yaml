@@ -1,4 +1,4 @@
-# On a cluster, retry needs the experimental CRDs of the Gateway API.
+# On a cluster, retry needs Gateway API v1.7 or the experimental CRDs.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:

@@ -17,6 +17,9 @@ requests:
   send: GET http://shop.example.com/cart
   headers: {cookie: cart-backend=371986c64ba5}
   expect: {backend: new, headers: {set-cookie: /^cart-backend=5e4669bad9f8;.*$/}}
+- name: the matches of a rule share a cookie
+  send: GET http://shop.example.com/account/orders
+  expect: {backend: new, headers: {set-cookie: /^account-backend=5e4669bad9f8; Path=/account;.*$/}}
 - name: a session of type Header, on a wildcard host
   send: GET http://eu.shop.example.com/api
   expect: {backend: new, headers: {x-session: /^.+$/, x-session-backend: 5e4669bad9f8, set-cookie: null}}

@@ -17,6 +17,9 @@ spec:
     backendRefs:
     - {name: old, port: 80, weight: 0}
     - {name: new, port: 80}
+  - matches: [{path: {value: /account/orders}}, {path: {value: /account/profile}}]
+    sessionPersistence: {sessionName: account}
+    backendRefs: [{name: new, port: 80}]
   - matches: [{path: {value: /api}}]
     sessionPersistence: {type: Header, sessionName: X-Session}
     backendRefs: [{name: new, port: 80}]

@@ -172,11 +172,17 @@ func unreachable(asked string) condition.Problem {
 	return condition.Problemf(gatewayv1.GatewayReasonAddressNotAssigned, "the Gateway's Service has not been assigned an address yet")
 }
 
+// RoutabilityAddress is the type with which a source marks an address that sets the routability of Gateway API
+// v1.7, which the Go type cannot hold. Ignoring that field would publish a private Gateway.
+const RoutabilityAddress gatewayv1.AddressType = "internal.aether.io/routability"
+
 // checkAddresses checks spec.addresses against the addresses that the installation publishes or that
 // the Gateway's Service was assigned.
 func (g *Gateway) checkAddresses(gw *gatewayv1.Gateway, exposure Exposure) {
 	for i, a := range gw.Spec.Addresses {
 		switch {
+		case a.Type != nil && *a.Type == RoutabilityAddress:
+			g.Rejected = condition.Problemf(gatewayv1.GatewayReasonUnsupportedAddress, "routability is not supported; set service.type in the GatewayParameters").At("spec.addresses[%d].routability", i)
 		case a.Type != nil && *a.Type != gatewayv1.IPAddressType:
 			g.Rejected = condition.Problemf(gatewayv1.GatewayReasonUnsupportedAddress, "addresses of type %s are not supported", *a.Type).At("spec.addresses[%d].type", i)
 		case exposure.Mapped && len(g.Addresses) == 0: // the address may still be assigned

@@ -118,6 +118,9 @@ func passesThrough(config *gatewayv1.ListenerTLSConfig) bool {
 // tls.frontendValidation. Gateway API v1.4 removed that field, so the Go type cannot hold it.
 const FrontendValidationOption gatewayv1.AnnotationKey = "internal.aether.io/frontend-validation"
 
+// FiltersOption is like [FrontendValidationOption] for the listener filters of Gateway API v1.7.
+const FiltersOption gatewayv1.AnnotationKey = "internal.aether.io/filters"
+
 // reject returns a problem if a listener cannot be served. That includes unsupported settings that
 // would weaken security if they were ignored.
 func (s Section) reject(l *gatewayv1.Listener, exposure Exposure) condition.Problem {
@@ -132,6 +135,8 @@ func (s Section) reject(l *gatewayv1.Listener, exposure Exposure) condition.Prob
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "allowedRoutes.namespaces.selector: %v", badSelector(l)).At("allowedRoutes.namespaces.selector")
 	case s.Layer4() && !s.UsesSNI() && s.Host != hostname.Any:
 		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "a listener of protocol %s cannot have a hostname", l.Protocol).At("hostname")
+	case l.TLS != nil && l.TLS.Options[FiltersOption] != "":
+		return condition.Problemf(gatewayv1.ListenerReasonUnsupportedValue, "listener filters are not supported; use an AuthPolicy").At("filters")
 	case !s.UsesSNI():
 		return condition.Problem{}
 	case l.TLS != nil && !s.Passthrough && ptr.Deref(l.TLS.Mode, gatewayv1.TLSModeTerminate) != gatewayv1.TLSModeTerminate:

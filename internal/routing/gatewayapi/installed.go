@@ -58,13 +58,19 @@ type Feature struct {
 	Field string
 	// Dedicated means that only a GatewayClass with dedicated proxies has the feature.
 	Dedicated bool
+	// Since and Until are the first and last minor release that define the name. 0 means no bound.
+	Since, Until uint
 }
 
 // Available returns the features that the installed CRDs can express, in the given order. dedicated
 // reports whether the GatewayClass has dedicated proxies.
 func (i *Installed) Available(all []Feature, dedicated bool) []gatewayv1.SupportedFeature {
 	var out []gatewayv1.SupportedFeature
+	minor := i.minor()
 	for _, f := range all {
+		if minor < f.Since || f.Until != 0 && minor > f.Until {
+			continue
+		}
 		if i.Has(f.Kind, f.Field) && (dedicated || !f.Dedicated) {
 			out = append(out, gatewayv1.SupportedFeature{Name: gatewayv1.FeatureName(f.Name)})
 		}

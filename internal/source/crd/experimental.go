@@ -8,7 +8,8 @@ import (
 
 // Aether implements two fields of the Gateway API's experimental channel, which it adds to the standard CRDs.
 // The experimental CRDs themselves have stricter rules for some standard fields, so they would reject files
-// that are valid today. A test compares these schemas with the experimental CRDs.
+// that are valid today. A test compares these schemas with the experimental CRDs. Files may also use
+// the form that the fields have in v1.7.
 
 type (
 	property   = apiextensions.JSONSchemaProps
@@ -21,9 +22,9 @@ func addExperimentalFields(kind schema.GroupKind, root *property) {
 		return
 	}
 	rule := root.Properties["spec"].Properties["rules"].Items.Schema.Properties
-	rule["sessionPersistence"] = sessionSchema()
+	rule["sessionPersistence"] = withSessionsV17(sessionSchema())
 	if kind.Kind == "HTTPRoute" {
-		rule["retry"] = retrySchema()
+		rule["retry"] = withRetryV17(retrySchema())
 	}
 }
 
@@ -53,6 +54,36 @@ func sessionSchema() property {
 			{Rule: "!has(self.cookieConfig) || self.type == 'Cookie'", Message: "cookieConfig requires type Cookie"},
 		},
 	}
+}
+
+// withRetryV17 allows 0 attempts. It omits the default of 1, which would change the meaning of existing files.
+func withRetryV17(retry property) property {
+	retry.Properties["attempts"] = property{Type: "integer", Minimum: new(0.0)}
+	return retry
+}
+
+// withSessionsV17 adds the successors of sessionName and cookieConfig.
+func withSessionsV17(session property) property {
+	name := property{Type: "string", MinLength: new(int64(1)), MaxLength: new(int64(256)), Pattern: `^[A-Za-z0-9!#$%&'*+\-.^_\x60|~]+$`}
+	session.Properties["header"] = property{Type: "object", Required: []string{"name"}, Properties: properties{"name": name}}
+	session.Properties["cookie"] = property{Type: "object", Properties: properties{
+		"lifetimeType": enumSchema("Session", "Permanent", "Session"),
+		"name":         name,
+		"path":         {Type: "string", MaxLength: new(int64(1024))},
+	}}
+	session.XValidations = append(session.XValidations, apiextensions.ValidationRules{
+		{
+			Rule:    "!has(self.cookie) || self.cookie.lifetimeType != 'Permanent' || has(self.absoluteTimeout)",
+			Message: "a cookie with lifetimeType Permanent requires absoluteTimeout",
+		},
+		{Rule: "!has(self.cookie) || self.type == 'Cookie'", Message: "cookie requires type Cookie"},
+		{Rule: "!has(self.header) || self.type == 'Header'", Message: "header requires type Header"},
+		{
+			Rule:    "!(has(self.cookie) || has(self.header)) || !(has(self.sessionName) || has(self.cookieConfig))",
+			Message: "cookie and header replace sessionName and cookieConfig; remove the older fields",
+		},
+	}...)
+	return session
 }
 
 func durationSchema() property {

@@ -1,42 +1,54 @@
 package kube
 
 import (
-	utiljson "k8s.io/apimachinery/pkg/util/json"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/source/gatewayfields"
 )
 
-// wireGateway decodes a Gateway of any supported release. The experimental channel of v1.2 and v1.3
-// has two TLS fields that the Go type has lost. Dropping them would turn mutual TLS off unnoticed.
-type wireGateway struct{ gatewayv1.Gateway }
+// wireObject decodes a kind whose fields differ between the supported Gateway API releases.
+type wireObject interface{ decoded() object.Object }
 
-// UnmarshalJSON moves spec.backendTLS to its successor, and marks listeners with
-// tls.frontendValidation for rejection. That field's successor applies to a whole port.
-func (g *wireGateway) UnmarshalJSON(data []byte) error {
-	var removed struct {
-		Spec struct {
-			BackendTLS *gatewayv1.GatewayBackendTLS `json:"backendTLS"`
-			Listeners  []struct {
-				TLS struct {
-					FrontendValidation *struct{} `json:"frontendValidation"`
-				} `json:"tls"`
-			} `json:"listeners"`
-		} `json:"spec"`
+type (
+	wireGateway     struct{ gatewayv1.Gateway }
+	wireListenerSet struct{ gatewayv1.ListenerSet }
+	wireHTTPRoute   struct{ gatewayv1.HTTPRoute }
+	wireGRPCRoute   struct{ gatewayv1.GRPCRoute }
+)
+
+// newWire returns the constructor of the type into which the client decodes a kind.
+func newWire(d object.Descriptor) func() object.Object {
+	switch d.New().(type) {
+	case *gatewayv1.Gateway:
+		return func() object.Object { return &wireGateway{} }
+	case *gatewayv1.ListenerSet:
+		return func() object.Object { return &wireListenerSet{} }
+	case *gatewayv1.HTTPRoute:
+		return func() object.Object { return &wireHTTPRoute{} }
+	case *gatewayv1.GRPCRoute:
+		return func() object.Object { return &wireGRPCRoute{} }
 	}
-	if err := utiljson.Unmarshal(data, &g.Gateway); err != nil {
-		return err
-	}
-	if err := utiljson.Unmarshal(data, &removed); err != nil {
-		return err
-	}
-	if removed.Spec.BackendTLS != nil && g.Spec.TLS == nil {
-		g.Spec.TLS = &gatewayv1.GatewayTLSConfig{Backend: removed.Spec.BackendTLS}
-	}
-	for i, l := range removed.Spec.Listeners {
-		if l.TLS.FrontendValidation != nil {
-			g.Spec.Listeners[i].TLS.Options = map[gatewayv1.AnnotationKey]gatewayv1.AnnotationValue{gateway.FrontendValidationOption: "set"}
-		}
-	}
-	return nil
+	return d.New
+}
+
+func (w *wireGateway) decoded() object.Object     { return &w.Gateway }
+func (w *wireListenerSet) decoded() object.Object { return &w.ListenerSet }
+func (w *wireHTTPRoute) decoded() object.Object   { return &w.HTTPRoute }
+func (w *wireGRPCRoute) decoded() object.Object   { return &w.GRPCRoute }
+
+func (w *wireGateway) UnmarshalJSON(data []byte) error {
+	return gatewayfields.Unmarshal(data, w.decoded())
+}
+
+func (w *wireListenerSet) UnmarshalJSON(data []byte) error {
+	return gatewayfields.Unmarshal(data, w.decoded())
+}
+
+func (w *wireHTTPRoute) UnmarshalJSON(data []byte) error {
+	return gatewayfields.Unmarshal(data, w.decoded())
+}
+
+func (w *wireGRPCRoute) UnmarshalJSON(data []byte) error {
+	return gatewayfields.Unmarshal(data, w.decoded())
 }

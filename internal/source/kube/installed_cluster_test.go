@@ -51,6 +51,7 @@ func TestEverySupportedReleaseIsHealthyAndListsItsFeatures(t *testing.T) {
 	tls := []string{"GatewayBackendClientCertificate", "GatewayFrontendClientCertificateValidation", "GatewayFrontendClientCertificateValidationInsecureFallback"}
 	retry := []string{"HTTPRouteRetry", "HTTPRouteRetryBackendTimeout", "HTTPRouteRetryConnectionError"}
 	tlsRoute, tcpAndUDP := []string{"TLSRoute", "TLSRouteModeMixed", "TLSRouteModeTerminate"}, []string{"TCPRoute", "UDPRoute"}
+	added := map[string][]string{"v1.7.1": {"GRPCRouteRequestHeaderModifier", "HTTPRouteBackendURLRewrite", "HTTPRouteRetryCodes"}}
 	for _, c := range []struct {
 		release, channel string
 		omitted          []string
@@ -65,6 +66,8 @@ func TestEverySupportedReleaseIsHealthyAndListsItsFeatures(t *testing.T) {
 		{"v1.5.1", "experimental", nil},
 		{consts.BundleVersion, "standard", retry},
 		{consts.BundleVersion, "experimental", nil},
+		{"v1.7.1", "standard", retry[:2]},
+		{"v1.7.1", "experimental", retry[:2]},
 	} {
 		t.Run(c.release+" "+c.channel, func(t *testing.T) {
 			in := newBatcher(0, time.Now)
@@ -93,7 +96,8 @@ func TestEverySupportedReleaseIsHealthyAndListsItsFeatures(t *testing.T) {
 				got = append(got, string(f.Name))
 			}
 			slices.Sort(got)
-			if diff := cmp.Diff(all, got); diff != "" {
+			want := slices.Sorted(slices.Values(slices.Concat(all, added[c.release])))
+			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("listed plus omitted features (-want +got):\n%s", diff)
 			}
 		})

@@ -128,7 +128,7 @@ func kinds(withheld types.NamespacedName, crds *crd.Validator) []kind {
 
 func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Validator) kind {
 	k := kind{
-		Name: d.Kind, Resource: d.Resource, New: d.New, Cluster: !d.Kind.Namespaced(),
+		Name: d.Kind, Resource: d.Resource, New: newWire(d), Cluster: !d.Kind.Namespaced(),
 		Versions: d.Versions(), Served: d.Resource.Version, Optional: d.Optional, Policy: d.IsPolicy() || d.Kind == object.AccessPolicy,
 		FailClosed: d.FailClosed, Selector: source.FieldSelector(d.Kind), Trim: trimmer(d, withheld),
 	}
@@ -136,8 +136,6 @@ func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Valid
 		k.New, k.Decoder = newUnstructured, failClosedDecoder{d, crds}
 	}
 	switch d.Kind {
-	case object.Gateway:
-		k.New = func() object.Object { return &wireGateway{} }
 	case object.GatewayParameters:
 		k.New, k.Decoder = newUnstructured, parametersDecoder{crds}
 	case object.MeshConfig:

@@ -69,8 +69,8 @@ func (m *mirror) read(o any) (obj object.Object, reason string, err error) {
 		return obj, reason, nil
 	}
 	switch o := o.(type) {
-	case *wireGateway:
-		return &o.Gateway, "", nil
+	case wireObject:
+		return o.decoded(), "", nil
 	case object.Object:
 		return o, "", nil
 	}

@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/source/gatewayfields"
 	"aether.io/aether/internal/source/manifest"
 )
 
@@ -56,7 +57,7 @@ func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessag
 			// The cluster has the experimental CRDs, so the controller sees the object as it is stored.
 			descriptor, _ := routing.Describe(kind)
 			d.Object = descriptor.New()
-			if err := json.Unmarshal(raw, d.Object); err != nil {
+			if err := gatewayfields.Unmarshal(raw, d.Object); err != nil {
 				return nil, err
 			}
 		}

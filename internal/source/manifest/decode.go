@@ -25,6 +25,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/spelling"
 	"aether.io/aether/internal/source/crd"
+	"aether.io/aether/internal/source/gatewayfields"
 )
 
 // Decoder turns documents into objects. It is safe for concurrent use.
@@ -253,6 +254,8 @@ func (r *decoding) custom(ctx context.Context, old *Document) {
 	}
 	r.Object = r.kind.New()
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, r.Object); err != nil {
+		r.reject("", err.Error())
+	} else if err := gatewayfields.ReadSessions(r.doc.Raw, r.Object); err != nil {
 		r.reject("", err.Error())
 	}
 }

@@ -3,6 +3,7 @@ package manifest
 import (
 	"fmt"
 	"reflect"
+	"regexp"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -14,6 +15,10 @@ import (
 
 const experimentalMessage = "is in the Gateway API's experimental channel, and Aether does not support it"
 
+// restrictsAccess matches the experimental fields of v1.7, which the Go types lack. Ignoring them would skip
+// authentication or publish a private Gateway.
+var restrictsAccess = regexp.MustCompile(`^spec\.(listeners\[\d+]\.filters|addresses\[\d+]\.routability)$`)
+
 // gatewayType returns the Go type at a path, or nil if there is none or the kind is from another API.
 func (k kind) gatewayType(path []string) reflect.Type {
 	if k.Resource.Group != gatewayv1.GroupName {
@@ -24,6 +29,9 @@ func (k kind) gatewayType(path []string) reflect.Type {
 
 // experimentalField returns the finding for a pruned field, or false if the field is not experimental.
 func (k kind) experimentalField(path string) (Finding, bool) {
+	if restrictsAccess.MatchString(path) {
+		return Finding{Severity: Refused, Path: path, Message: experimentalMessage, Experimental: true}, true
+	}
 	at := steps(path)
 	if len(at) == 0 || k.gatewayType(at) == nil {
 		return Finding{}, false

@@ -193,6 +193,22 @@ func TestDecodeFindings(t *testing.T) {
 			route + "spec: {banana: 1}",
 			[]string{"Warning spec.banana: is not a known field and has no effect"},
 		},
+		"the fields of v1.7": {
+			route + "spec: {rules: [{retry: {attempts: 0}, sessionPersistence: {cookie: {name: a, path: /b}}}, {sessionPersistence: {type: Header, header: {name: a}}}]}",
+			nil,
+		},
+		"session fields of two releases": {
+			route + "spec: {rules: [{sessionPersistence: {sessionName: a, cookie: {}}}]}",
+			[]string{"Refused spec.rules[0].sessionPersistence: Invalid value: cookie and header replace sessionName and cookieConfig; remove the older fields"},
+		},
+		"unsupported fields that restrict access": {
+			`{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: a}, spec: {gatewayClassName: a,
+  addresses: [{routability: Cluster}], listeners: [{name: a, port: 80, protocol: HTTP, filters: {requests: [{type: ExternalAuth}]}}]}}`,
+			[]string{
+				"Refused spec.addresses[0].routability: is in the Gateway API's experimental channel, and Aether does not support it",
+				"Refused spec.listeners[0].filters: is in the Gateway API's experimental channel, and Aether does not support it",
+			},
+		},
 		"a field of another channel": {
 			route + "spec: {useDefaultGateways: All, rules: [{retry: {attempts: 1}, sessionPersistence: {}}]}",
 			[]string{"Warning spec.useDefaultGateways: is in the Gateway API's experimental channel, and Aether does not support it"},

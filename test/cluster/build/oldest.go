@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 )
 
 // WithOldestServer returns k with the API server of the oldest supported Kubernetes release, which it
@@ -30,9 +31,16 @@ func (k Kubernetes) WithOldestServer(ctx context.Context, cache string, out io.W
 func GatewayAPI(ctx context.Context, release, channel string) ([]string, error) {
 	cmd := exec.CommandContext(ctx, "go", "mod", "download", "-json", "sigs.k8s.io/gateway-api@"+release)
 	cmd.Dir = os.TempDir() // outside the module, so that go.sum stays unchanged
+	cmd.Env = append(cmd.Environ(), "GOTOOLCHAIN=local")
 	text, err := cmd.Output()
-	var module struct{ Dir string }
-	if err := errors.Join(err, json.Unmarshal(text, &module)); err != nil {
+	var module struct{ Dir, Zip, Error string }
+	err = errors.Join(err, json.Unmarshal(text, &module))
+	// Go verifies and extracts a module that needs a newer Go to compile, but does not print its directory.
+	if cache, _, found := strings.Cut(module.Zip, "/cache/download/"); found && strings.Contains(module.Error, "requires go >=") {
+		module.Dir = filepath.Join(cache, "sigs.k8s.io/gateway-api@"+release)
+		_, err = os.Stat(module.Dir)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("download Gateway API %s: %w\n%s", release, err, text)
 	}
 	// The pattern excludes the admission policy (vap_safeupgrades).

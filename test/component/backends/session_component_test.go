@@ -30,7 +30,7 @@ spec:
 	const paths, services = "[{path: {value: /shop.Cart}}, {path: {value: /shop.Stock}}]", "[{method: {service: shop.Cart}}, {method: {service: shop.Stock}}]"
 	return fmt.Sprintf(text, "HTTPRoute", "cookie", "absoluteTimeout: 1h, cookieConfig: {lifetimeType: Permanent}", paths, stable, canary) +
 		fmt.Sprintf(text, "HTTPRoute", "header", "type: Header, sessionName: X-Session", paths, stable, canary) +
-		fmt.Sprintf(text, "GRPCRoute", "grpc", "type: Header, sessionName: X-Session", services, stable, canary)
+		fmt.Sprintf(text, "GRPCRoute", "grpc", "type: Header, header: {name: X-Session}", services, stable, canary)
 }
 
 // pods returns a Service with an HTTP/2 endpoint for each name.
