@@ -61,7 +61,7 @@ type Set struct {
 	// Every request then passes the stages.
 	Rerouted bool
 
-	instances [count]map[string]*matchv3.Matcher_OnMatch
+	instances [count]map[string]Chain
 	used      bool
 }
 
@@ -69,11 +69,9 @@ type Set struct {
 func (s *Set) Add(chains []Chain, host string) {
 	for _, c := range chains {
 		if s.instances[c.Stage] == nil {
-			s.instances[c.Stage], s.used = map[string]*matchv3.Matcher_OnMatch{}, true
+			s.instances[c.Stage], s.used = map[string]Chain{}, true
 		}
-		s.instances[c.Stage][c.instance(host)] = &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{
-			Action: &xdscorev3.TypedExtensionConfig{Name: c.Name, TypedConfig: &anypb.Any{TypeUrl: c.typeURL, Value: c.action}},
-		}}
+		s.instances[c.Stage][c.instance(host)] = c
 	}
 }
 
@@ -92,9 +90,15 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 		if config[at.filter()] = off; len(s.instances[at]) == 0 {
 			continue
 		}
+		actions := make(map[string]*matchv3.Matcher_OnMatch, len(s.instances[at]))
+		for name, c := range s.instances[at] {
+			actions[name] = &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{
+				Action: &xdscorev3.TypedExtensionConfig{Name: c.Name, TypedConfig: execute(&packer, c.filters)},
+			}}
+		}
 		byName := &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherTree_{MatcherTree: &matchv3.Matcher_MatcherTree{
 			Input:    packer.MatcherExtension("chain", &inputv3.FilterStateInput{Key: at.filter()}),
-			TreeType: &matchv3.Matcher_MatcherTree_ExactMatchMap{ExactMatchMap: &matchv3.Matcher_MatcherTree_MatchMap{Map: s.instances[at]}},
+			TreeType: &matchv3.Matcher_MatcherTree_ExactMatchMap{ExactMatchMap: &matchv3.Matcher_MatcherTree_MatchMap{Map: actions}},
 		}}}
 		if at == Content {
 			byName = unlessUpgrade(&packer, byName)

@@ -12,11 +12,13 @@ import (
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	compositev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/composite/v3"
+	"google.golang.org/protobuf/types/known/anypb"
 
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// Stage is a position in the HTTP filter chain. Each stage belongs to one policy kind.
+// Stage is a position in the HTTP filter chain. Each stage belongs to one policy kind, but [Arrange] can
+// move a chain to another.
 type Stage uint8
 
 // The stages, in the order in which a request passes them.
@@ -49,8 +51,14 @@ type Chain struct {
 	// Footprint estimates the Envoy memory of one instance, in bytes.
 	Footprint int64
 
-	typeURL string
-	action  []byte
+	filters []packedFilter
+	pauses  bool // the last filter can pause a request
+}
+
+// packedFilter is an encoded filter. Unlike a protobuf message, it can be compared.
+type packedFilter struct {
+	name, typeURL string
+	config        []byte
 }
 
 // Estimated Envoy memory use, in bytes.
@@ -68,20 +76,28 @@ func New(s Stage, filters ...wire.Message) (Chain, error) {
 		return Chain{}, errors.New("a filter chain needs a known stage and at least one filter")
 	}
 	var packer wire.Packer
-	var list []*corev3.TypedExtensionConfig
+	c := Chain{Stage: s, pauses: mayPause(filters[len(filters)-1])}
 	for _, f := range filters {
-		list = append(list, packer.Extension(string(f.ProtoReflect().Descriptor().Name()), f))
+		config := packer.Pack(f)
+		c.filters = append(c.filters, packedFilter{string(f.ProtoReflect().Descriptor().Name()), config.GetTypeUrl(), config.GetValue()})
 	}
-	execute := &compositev3.ExecuteFilterAction{TypedConfig: list[0]}
-	if len(list) > 1 {
-		execute = &compositev3.ExecuteFilterAction{FilterChain: &compositev3.FilterChainConfiguration{TypedConfig: list}}
-	}
-	action := packer.Pack(execute)
+	c.Footprint = int64(filterFootprint*len(filters) + byteFootprint*len(execute(&packer, c.filters).GetValue()))
 	if err := packer.Err(); err != nil {
 		return Chain{}, fmt.Errorf("filters of %s: %w", s.filter(), err)
 	}
-	size := filterFootprint*len(list) + byteFootprint*len(action.GetValue())
-	return Chain{Stage: s, Footprint: int64(size), typeURL: action.GetTypeUrl(), action: action.GetValue()}, nil
+	return c, nil
+}
+
+// execute returns the action that runs one or more filters.
+func execute(packer *wire.Packer, filters []packedFilter) *anypb.Any {
+	var list []*corev3.TypedExtensionConfig
+	for _, f := range filters {
+		list = append(list, &corev3.TypedExtensionConfig{Name: f.name, TypedConfig: &anypb.Any{TypeUrl: f.typeURL, Value: f.config}})
+	}
+	if len(list) == 1 {
+		return packer.Pack(&compositev3.ExecuteFilterAction{TypedConfig: list[0]})
+	}
+	return packer.Pack(&compositev3.ExecuteFilterAction{FilterChain: &compositev3.FilterChainConfiguration{TypedConfig: list}})
 }
 
 // instance returns the name of the chain's instance in a virtual host. A stateful chain counts per host,
