@@ -20,6 +20,7 @@ func (g *generator) authPolicy(m metav1.ObjectMeta) *configv1.AuthPolicy {
 		TargetRefs: []gatewayv1.LocalPolicyTargetReferenceWithSectionName{{LocalPolicyTargetReference: gatewayv1.LocalPolicyTargetReference{
 			Group: gatewayv1.GroupName, Kind: pick[gatewayv1.Kind](g, "Gateway", "ListenerSet", "HTTPRoute", "GRPCRoute"), Name: name(),
 		}}},
+		Binding: g.IntN(3) == 0, Merge: g.IntN(2) == 0,
 		ClientIP: maybe(g, configv1.ClientIPFilter{Deny: []configv1.CIDR{pick[configv1.CIDR](g, "192.0.2.0/24", "::/0", "garbage")}}),
 		External: maybe(g, configv1.ExternalAuth{
 			Protocol:   pick(g, configv1.ExternalAuthHTTP, configv1.ExternalAuthGRPC),

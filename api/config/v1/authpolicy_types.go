@@ -43,6 +43,7 @@ type AuthPolicyList struct {
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="(has(self.public) && self.public) != (has(self.clientIP) || has(self.basic) || has(self.jwt) || has(self.oidc) || has(self.external))",message="set either public: true, or at least one of clientIP, basic, jwt, oidc and external"
 // +kubebuilder:validation:XValidation:rule="[has(self.basic), has(self.jwt), has(self.oidc)].filter(set, set).size() <= 1",message="set at most one of basic, jwt and oidc"
+// +kubebuilder:validation:XValidation:rule="!(has(self.public) && self.public && (has(self.binding) && self.binding || has(self.merge) && self.merge))",message="public: true cannot be combined with binding or merge"
 type AuthPolicySpec struct {
 	// Gateways, ListenerSets, HTTPRoutes or GRPCRoutes in the policy's namespace. sectionName selects one
 	// listener or rule.
@@ -61,7 +62,7 @@ type AuthPolicySpec struct {
 	// +optional
 	Merge bool `json:"merge,omitempty"`
 
-	// Allows every request. Use it to exempt a target from a less specific policy.
+	// Allows every request. Use it to exempt a target from a less specific policy that is not binding.
 	// +optional
 	Public bool `json:"public,omitempty"`
 

@@ -86,6 +86,10 @@ spec:
                 required:
                 - secretRef
                 type: object
+              binding:
+                description: Applies the policy even where a more specific one exists.
+                  That policy cannot replace or lift its settings.
+                type: boolean
               clientIP:
                 description: Address ranges of the clients to allow and to deny.
                 properties:
@@ -475,6 +479,10 @@ spec:
                 x-kubernetes-validations:
                 - message: set at most one of fromHeader and fromCookie
                   rule: '!(has(self.fromHeader) && has(self.fromCookie))'
+              merge:
+                description: Keeps the settings of less specific policies that this
+                  policy does not set. By default, it replaces them all.
+                type: boolean
               oidc:
                 description: Requires a browser login at an OpenID Connect provider.
                 properties:
@@ -808,7 +816,7 @@ spec:
                 type: object
               public:
                 description: Allows every request. Use it to exempt a target from
-                  a less specific policy.
+                  a less specific policy that is not binding.
                 type: boolean
               targetRefs:
                 description: |-
@@ -884,6 +892,9 @@ spec:
             - message: set at most one of basic, jwt and oidc
               rule: '[has(self.basic), has(self.jwt), has(self.oidc)].filter(set,
                 set).size() <= 1'
+            - message: 'public: true cannot be combined with binding or merge'
+              rule: '!(has(self.public) && self.public && (has(self.binding) && self.binding
+                || has(self.merge) && self.merge))'
           status:
             description: |-
               PolicyStatus defines the common attributes that all Policies should include within

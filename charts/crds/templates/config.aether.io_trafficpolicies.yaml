@@ -54,6 +54,10 @@ spec:
           spec:
             description: Targets of the policy, and the settings for their requests.
             properties:
+              binding:
+                description: Applies the policy even where a more specific one exists.
+                  That policy cannot replace or lift its settings.
+                type: boolean
               circuitBreaker:
                 description: Limits on the use of each backend by one proxy. A request
                   that exceeds them gets 503.
@@ -222,6 +226,10 @@ spec:
                 format: int32
                 minimum: 1
                 type: integer
+              merge:
+                description: Keeps the settings of less specific policies that this
+                  policy does not set. By default, it replaces them all.
+                type: boolean
               rateLimits:
                 description: Limits on the request rate. A request that exceeds any
                   of them gets 429. Each proxy counts separately.

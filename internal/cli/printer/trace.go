@@ -36,6 +36,9 @@ func Trace(w io.Writer, r *trace.Result, all bool) error {
 	}
 	row("Filters", each(r.Filters, func(f trace.Filter) string { return f.Type + details(f.Backend) + ": " + f.Detail })...)
 	row("Policies", each(r.Policies, func(p trace.Policy) string {
+		if p.Omitted != "" {
+			p.Detail = join("; ", p.Detail, "not applied: "+p.Omitted)
+		}
 		return join(": ", join(" on ", p.Object, p.Target)+details(p.Section), p.Detail)
 	})...)
 	row("Result", result(r)...)

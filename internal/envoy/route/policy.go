@@ -16,7 +16,8 @@ import (
 )
 
 // PolicyMetadata is the namespace of the route metadata that maps each policy kind to the
-// <namespace>/<name> of the policy that applies. It exists for people and tools that read a config dump.
+// <namespace>/<name> of the policies that apply, joined by commas. It exists for people and tools that read a
+// config dump.
 const PolicyMetadata = "aether.policy"
 
 // AppliedPolicy records that a policy applies to a route.
@@ -27,6 +28,9 @@ type AppliedPolicy struct {
 	Denies  bool       // the policy is unusable and fails closed, so the route returns an error status
 	// Restricts means that the policy limits who may use the route. See [WithGuards].
 	Restricts bool
+	// RedirectsFirst means that checks are omitted because the route only redirects to HTTPS.
+	RedirectsFirst bool
+	Omitted        []string // the fields of the policy's spec that do not apply to the route
 }
 
 // applyPolicies makes the given Envoy routes run the filters of r's policies.
@@ -36,7 +40,11 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 	}
 	names := &structpb.Struct{Fields: map[string]*structpb.Value{}}
 	for _, p := range r.Policies {
-		names.Fields[string(p.Policy.Kind)] = structpb.NewStringValue(p.Policy.Namespace + "/" + p.Policy.Name)
+		kind, name := string(p.Policy.Kind), p.Policy.Namespace+"/"+p.Policy.Name
+		if earlier := names.GetFields()[kind]; earlier != nil {
+			name = earlier.GetStringValue() + "," + name
+		}
+		names.Fields[kind] = structpb.NewStringValue(name)
 	}
 	var selection map[string]*anypb.Any
 	if len(r.Chains) > 0 {
@@ -59,7 +67,7 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 // relies on the filters of a policy to restrict access, requests that meet the conditions get 503 from a
 // connection manager that would not run these filters (ADR 0061).
 func RequirePolicyFilter(host string, routes []Route, conditions []HeaderMatch) []*routev3.Route {
-	if !slices.ContainsFunc(routes, func(r Route) bool { return len(r.Chains) > 0 && r.protector() != object.Key{} }) {
+	if !slices.ContainsFunc(routes, func(r Route) bool { return len(r.Chains) > 0 && r.protected() }) {
 		return nil
 	}
 	match := &routev3.RouteMatch{

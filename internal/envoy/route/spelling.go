@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/envoy/check"
-	"aether.io/aether/internal/model/object"
 )
 
 // Many backends ignore letter case, repeated slashes and ";" parameters in a path, or decode %2F, although
@@ -41,13 +40,13 @@ func WithGuards(host string, routes []Route) []Route {
 	return out
 }
 
-// needsGuards reports whether a host has a protected route, unless one policy covers all its requests.
+// needsGuards reports whether a host has a protected route, unless the same checks cover all its requests.
 func needsGuards(routes []Route) bool {
-	i := slices.IndexFunc(routes, func(r Route) bool { return r.protector() != object.Key{} })
+	i := slices.IndexFunc(routes, Route.protected)
 	if i < 0 {
 		return false
 	}
-	differs := func(r Route) bool { return r.protector() != routes[i].protector() }
+	differs := func(r Route) bool { return !r.hasChecksOf(routes[i]) || !routes[i].hasChecksOf(r) }
 	return slices.ContainsFunc(routes, differs) || !slices.ContainsFunc(routes, Route.MatchesEverything)
 }
 
@@ -57,14 +56,20 @@ func (r Route) MatchesEverything() bool {
 		r.Method == "" && len(r.Headers) == 0 && len(r.Query) == 0
 }
 
-// protector returns the policy that restricts access to the route, or the zero key.
-func (r Route) protector() object.Key {
-	for _, p := range r.Policies {
-		if p.Restricts {
-			return p.Policy
+// protected reports whether a policy restricts access to the route.
+func (r Route) protected() bool {
+	return slices.ContainsFunc(r.Policies, func(p AppliedPolicy) bool { return p.Restricts })
+}
+
+// hasChecksOf reports whether each policy that restricts access to o applies to r with the same settings.
+func (r Route) hasChecksOf(o Route) bool {
+	for _, p := range o.Policies {
+		same := func(own AppliedPolicy) bool { return own.Policy == p.Policy && slices.Equal(own.Omitted, p.Omitted) }
+		if p.Restricts && !slices.ContainsFunc(r.Policies, same) {
+			return false
 		}
 	}
-	return object.Key{}
+	return true
 }
 
 func (p PathMatch) sameRank(o PathMatch) bool {
@@ -75,7 +80,7 @@ func (p PathMatch) sameRank(o PathMatch) bool {
 // guard returns a route that matches all spellings of a protected route's path. A regular expression
 // states its own spellings, and a path of many hundred characters exceeds the limit for expressions.
 func (r Route) guard() (Route, bool) {
-	if r.protector() == (object.Key{}) || r.Path.Kind == PathRegex {
+	if !r.protected() || r.Path.Kind == PathRegex {
 		return Route{}, false
 	}
 	segments, rest := strings.FieldsFunc(r.Path.Value, func(c rune) bool { return c == '/' }), emptyRest

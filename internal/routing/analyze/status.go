@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/routepolicy"
 )
 
 // translate converts the failed conditions of a status to findings.
@@ -133,13 +134,26 @@ func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
 		}
 		switch {
 		case cause.Type == report.NoEffect:
-			a.report(k, code.AuthPolicyGap, cause.Path, "%s", cause.Message)
+			a.report(k, remarkCode(cause.Reason), cause.Path, "%s", cause.Message)
 		case slices.Contains(causes[:i], cause), slices.ContainsFunc(a.refs, assumed):
 		case cause.Type == string(gatewayv1.PolicyConditionAccepted) && slices.ContainsFunc(causes, unresolved): // ResolvedRefs explains it
 		default:
 			a.condition(k, cmp.Or(cause.Path, "spec"), metav1.Condition{Type: cause.Type, Status: metav1.ConditionFalse, Reason: cause.Reason, Message: cause.Message})
 		}
 	}
+}
+
+// remarkCode returns the code for a remark in the status of a policy.
+func remarkCode(reason string) code.ID {
+	switch reason {
+	case routepolicy.ReasonDropsChecks:
+		return code.PolicyDropsChecks
+	case routepolicy.ReasonReplaces:
+		return code.PolicyReplaces
+	case routepolicy.ReasonOverridden:
+		return code.PolicyOverridden
+	}
+	return code.AuthPolicyGap
 }
 
 // condition records a finding for a failed condition and reports whether it did.

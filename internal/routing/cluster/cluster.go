@@ -29,8 +29,8 @@ type Config struct {
 	Policies    *backendtls.Policies
 	// Settings returns the backend settings of a Gateway.
 	Settings func(*incremental.Node, key.Name) gateway.Backends
-	// Tuning returns the cluster settings of a policy.
-	Tuning func(*incremental.Node, object.Key) envoy.Tuning
+	// Tuning returns the cluster settings of [key.Service.Policies].
+	Tuning func(*incremental.Node, []object.Key) envoy.Tuning
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
 	// Guard decides which addresses proxies may dial.
@@ -45,7 +45,7 @@ type Clusters struct {
 	credentials *credential.Credentials
 	policies    *backendtls.Policies
 	defaults    gateway.Backends // the settings of shared clusters
-	tuning      func(*incremental.Node, object.Key) envoy.Tuning
+	tuning      func(*incremental.Node, []object.Key) envoy.Tuning
 	workers     int
 	guard       backend.Guard
 	mesh        *Mesh
@@ -153,7 +153,7 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		}
 	}
 	if k.Policy != (object.Key{}) {
-		m.Tuning, m.Origin = t.tune(c, k, port), append(m.Origin, k.Policy)
+		m.Tuning, m.Origin = t.tune(c, k, port), append(m.Origin, k.Policies()...)
 	}
 	var err error
 	if m.External = port.External; !m.External.IsZero() {
@@ -193,7 +193,7 @@ func (t *Clusters) endpoints(c *incremental.Node, k key.Service, port backend.Po
 // tune returns the settings that a cluster gets from its policy. An external name gets no health checks,
 // because they would bypass the guard against local addresses.
 func (t *Clusters) tune(c *incremental.Node, k key.Service, port backend.Port) envoy.Tuning {
-	out := t.tuning(c, k.Policy)
+	out := t.tuning(c, k.Policies())
 	out.HealthCheck.Host = cmp.Or(out.HealthCheck.Host, k.Service.Name+"."+k.Service.Namespace+".svc")
 	if !port.External.IsZero() {
 		out.HealthCheck = envoy.HealthCheck{}

@@ -10,7 +10,7 @@ import (
 // Footprint estimates the Envoy memory of a cluster in bytes, excluding endpoints.
 func (t *Clusters) Footprint(c *incremental.Node, k key.Service) int64 {
 	size := footprint.ClusterWith(t.workers)
-	if k.Policy != (object.Key{}) && t.tuning(c, k.Policy).Balancer.Hashes() {
+	if k.Policy != (object.Key{}) && t.tuning(c, k.Policies()).Balancer.Hashes() {
 		size += footprint.HashTable
 	}
 	port := t.backend.Get(c, k.Base())

@@ -45,7 +45,8 @@ func ifSet(t *gatewayv1.HTTPRouteTimeouts) *gatewayv1.HTTPRouteTimeouts {
 }
 
 // Default applies defaults to a match on a Gateway with the given stream idle timeout. If that gives the match
-// a retry backoff, the caller must select clusters without a retry policy.
+// a retry backoff, the caller must select clusters without a retry policy. A further call keeps the defaults of
+// earlier ones.
 func (m *Match) Default(d Defaults, streamIdle time.Duration) {
 	if d == (Defaults{}) || len(m.Backends) == 0 {
 		return
@@ -53,8 +54,8 @@ func (m *Match) Default(d Defaults, streamIdle time.Duration) {
 	if retry := cmp.Or(m.Retry, d.retry); retry != nil {
 		m.Retry = new(*retry) // setTimeouts modifies it
 	}
-	m.Timeout, m.IdleTimeout = 0, 0
-	setTimeouts(&m.Route, cmp.Or(m.timeouts, d.timeouts)) // both are valid
+	m.Timeout, m.IdleTimeout, m.timeouts = 0, 0, cmp.Or(m.timeouts, d.timeouts)
+	setTimeouts(&m.Route, m.timeouts) // both are valid
 	if m.GRPC {
 		m.IdleTimeout = wire.Never
 	}

@@ -120,6 +120,8 @@ type Service struct {
 	Lookup bool
 	// Policy is the policy whose cluster settings apply, or zero.
 	Policy object.Key
+	// Merged has ~<namespace>/<name> for each policy that supplies the settings which Policy lacks.
+	Merged string
 
 	Traffic Traffic
 }
@@ -140,7 +142,7 @@ func (t Traffic) UsesBackendTLS() bool { return t == Requests || t == Decrypted 
 
 // Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set, or
 // /tcp, /tls or /udp for other traffic than requests, then /lookup and /retry if those are set, then
-// @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set.
+// @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set, then Merged.
 func (s Service) Cluster() string {
 	name := fmt.Sprintf("%s/%d%s", s.Service, s.Port, [...]string{"", "/tcp", "/tls", "/udp"}[s.Traffic])
 	if s.HTTP2 {
@@ -156,9 +158,28 @@ func (s Service) Cluster() string {
 		name += "@" + s.Gateway.String()
 	}
 	if s.Policy != (object.Key{}) {
-		name += "~" + s.Policy.Namespace + "/" + s.Policy.Name
+		name += "~" + s.Policy.Namespace + "/" + s.Policy.Name + s.Merged
 	}
 	return name
+}
+
+// WithPolicies selects the cluster settings of one or more policies of a kind, in order of precedence.
+func (s Service) WithPolicies(policies []object.Key) Service {
+	s.Policy, s.Merged = policies[0], ""
+	for _, k := range policies[1:] {
+		s.Merged += "~" + k.Namespace + "/" + k.Name
+	}
+	return s
+}
+
+// Policies returns the argument of [Service.WithPolicies]. Policy must be set.
+func (s Service) Policies() []object.Key {
+	list := []object.Key{s.Policy}
+	for _, text := range strings.Split(s.Merged, "~")[1:] {
+		namespace, name, _ := strings.Cut(text, "/")
+		list = append(list, object.Key{Kind: s.Policy.Kind, Namespace: namespace, Name: name})
+	}
+	return list
 }
 
 // Base returns the Service port and its traffic, without connection options.

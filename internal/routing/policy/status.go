@@ -25,7 +25,7 @@ type Result struct {
 	Message    string               // for Accepted=True
 	Gateways   map[key.Name]Verdict // the Gateways whose traffic the policy affects
 	Unattached []Unattached
-	Gaps       []condition.Problem // parts of the targets that the policy does not cover; they fail no condition
+	Gaps       []condition.Problem // uncovered parts of the targets, and settings that do not apply; they fail no condition
 }
 
 // Verdict holds the problems of a policy on one Gateway.

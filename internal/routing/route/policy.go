@@ -4,6 +4,8 @@ import (
 	"iter"
 	"slices"
 
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
@@ -56,6 +58,7 @@ func (p *gatewayParents) applyPolicies(c *incremental.Node, k object.Key, b *bin
 		if list := hosts[s.ID()]; len(list) > 0 {
 			at := routepolicy.Site{
 				Route: k, Listener: key.Section{Parent: b.Parent, Section: s.Name}, Gateway: b.Gateway, StreamIdleTimeout: parent.HTTP.StreamIdleTimeout,
+				Plaintext: s.Protocol == gatewayv1.HTTPProtocolType,
 			}
 			served := listenerRules{Hosts: list, Rules: p.config.Policies.Apply(c, at, b.Compiled.Set)}
 			served.Packed, served.Matches = httprule.Pack(served.Matches), nil

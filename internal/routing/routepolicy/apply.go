@@ -18,9 +18,10 @@ import (
 
 // Site is a route on one listener.
 type Site struct {
-	Route    object.Key
-	Listener key.Section
-	Gateway  key.Name
+	Route     object.Key
+	Listener  key.Section
+	Gateway   key.Name
+	Plaintext bool // the listener's protocol is HTTP
 	// StreamIdleTimeout is the Gateway's setting.
 	StreamIdleTimeout time.Duration
 }
@@ -66,36 +67,33 @@ func (p *Policies) terminating(c *incremental.Node, at Site) bool {
 	return slices.ContainsFunc(at.Targets(""), func(t policy.Target) bool { return p.namespace.Get(c, t.Object.Namespace).Terminating })
 }
 
-// effective is the policy of one kind that applies to a rule.
-type effective struct {
-	route.AppliedPolicy
-	compiled
+// plan holds the policies of a rule, and their filters.
+type plan struct {
+	policies []effective
+	chains   []stage.Chain
 }
 
-// effective returns the most specific policy of each kind. It passes over an unusable policy, unless
-// its kind fails closed.
-func (p *Policies) effective(c *incremental.Node, at Site, rule string) []effective {
-	targets := at.Targets(rule)
-	if !p.targetRoute(c, at.Route) { // each lookup of a target is a node in the graph
-		targets = slices.DeleteFunc(targets, func(t policy.Target) bool { return t.Object == at.Route })
+// planKey holds the properties of a rule that select its plan.
+type planKey struct {
+	rule    string // its name, or ""
+	toHTTPS bool   // it only redirects from HTTP to HTTPS
+}
+
+func (p *Policies) plan(c *incremental.Node, at Site, k planKey) plan {
+	policies := p.effective(c, at, k.rule, k.toHTTPS)
+	chains, fit := at.chains(policies)
+	if !fit {
+		last := lastCheck(policies)
+		last.Denies = true
+		p.overflows.Put(c, usage{Policy: last.Policy, Gateway: at.Gateway}, at.Route, none{})
 	}
-	var list []effective
-	for _, kind := range p.config.Kinds {
-		for _, t := range targets {
-			winner := p.indexes[kind.Kind].Winner(c, t)
-			if winner == (key.Name{}) {
-				continue
-			}
-			k := winner.Object(kind.Kind)
-			if of := p.compiled.Get(c, usage{k, at.Gateway}); of.usable() || kind.FailClosed {
-				applied := route.AppliedPolicy{Policy: k, Target: t.Object, Section: t.Section, Denies: !of.usable()}
-				applied.Restricts = kind.restricts(of.Effect)
-				list = append(list, effective{applied, of})
-				break
-			}
-		}
-	}
-	return list
+	return plan{policies, chains}
+}
+
+// redirectsToHTTPS reports whether a match only redirects from HTTP to HTTPS. A redirect to another path does
+// not count, because that path may be confidential.
+func (s Site) redirectsToHTTPS(m *httprule.Match) bool {
+	return s.Plaintext && m.Redirect != nil && m.Redirect.Scheme == "https" && m.Redirect.Path.Kind == route.KeepPath
 }
 
 // Apply applies the policies to the rules of a route. It does not modify set.
@@ -105,21 +103,29 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 	for _, s := range set.Backends {
 		a.clusters[s.Cluster()] = s
 	}
-	byRule, terminating := map[string][]effective{}, p.terminating(c, at)
+	plans, terminating := map[planKey]plan{}, p.terminating(c, at)
 	for i := range a.Matches {
 		m := &a.Matches[i]
 		if terminating {
 			m.Filters, m.Backends = route.Filters{}, nil
 			continue
 		}
-		rule := set.Section(m.Rule)
-		if _, known := byRule[rule]; !known {
-			byRule[rule] = p.effective(c, at, rule)
-			for _, e := range byRule[rule] {
-				a.Referenced = append(a.Referenced, e.Referenced...)
+		planFor := func(toHTTPS bool) plan {
+			k := planKey{set.Section(m.Rule), toHTTPS}
+			if _, known := plans[k]; !known {
+				plans[k] = p.plan(c, at, k)
+				for _, e := range plans[k].policies {
+					a.Referenced = append(a.Referenced, e.Referenced...)
+				}
 			}
+			return plans[k]
 		}
-		a.apply(m, byRule[rule])
+		toHTTPS := at.redirectsToHTTPS(m)
+		a.apply(m, planFor(toHTTPS))
+		if toHTTPS && !at.redirectsToHTTPS(m) { // a policy changed the response, so all checks are needed
+			*m = set.Matches[i]
+			a.apply(m, planFor(false))
+		}
 		a.useClusters(m.Route)
 	}
 	return a.Rules
@@ -138,36 +144,29 @@ type instance struct {
 	name  string
 }
 
-func (a *application) apply(m *httprule.Match, policies []effective) {
-	if len(policies) == 0 {
+func (a *application) apply(m *httprule.Match, p plan) {
+	if len(p.policies) == 0 {
 		return
 	}
-	for _, e := range policies {
+	for _, e := range p.policies {
 		m.Policies = append(m.Policies, e.AppliedPolicy)
 	}
-	if slices.ContainsFunc(policies, func(e effective) bool { return e.Denies }) {
+	if slices.ContainsFunc(p.policies, func(e effective) bool { return e.Denies }) {
 		m.Filters, m.Backends = route.Filters{}, nil
 	} else {
-		for _, e := range policies {
-			a.addChains(m, e)
+		a.addChains(m, p.chains)
+		for _, e := range p.policies { // each sets only what its own settings decide
 			a.require(e.compiled)
 			m.Default(e.Defaults, a.at.StreamIdleTimeout)
-			a.selectClusters(m, e)
 		}
+		a.selectClusters(m, tuners(p.policies))
 	}
 	m.Footprint = m.Route.Footprint()
 }
 
-func (a *application) addChains(m *httprule.Match, e effective) {
-	for _, chain := range e.Chains {
-		chain.Name = e.Policy.Namespace + "/" + e.Policy.Name
-		if chain.Stateful {
-			chain.Name += "|" + a.at.Route.String()
-			if e.Target == a.at.Route && e.Section != "" {
-				chain.Name += "/" + e.Section
-			}
-		}
-		m.Chains = append(m.Chains, chain)
+func (a *application) addChains(m *httprule.Match, chains []stage.Chain) {
+	m.Chains = slices.Clip(chains)
+	for _, chain := range chains {
 		if at := (instance{chain.Stage, chain.Name}); !a.counted[at] {
 			a.counted[at] = true
 			a.Footprint += chain.Footprint
@@ -187,14 +186,30 @@ func (a *application) require(of compiled) {
 	}
 }
 
-// selectClusters replaces the clusters of a match's backends with the variants that a policy needs. Mirrors
+// tuners returns the policies from which [Kinds.Tuning] computes the cluster settings of a rule.
+func tuners(policies []effective) (keys []object.Key) {
+	first := slices.IndexFunc(policies, func(e effective) bool { return e.Tuned })
+	if first < 0 {
+		return nil
+	}
+	// A policy without cluster settings matters if it resets a setting of another to the default.
+	resets := slices.ContainsFunc(policies, func(e effective) bool { return e.Retuned })
+	for _, e := range policies {
+		if e.Tuned || resets && e.Policy.Kind == policies[first].Policy.Kind {
+			keys = append(keys, e.Policy)
+		}
+	}
+	return keys
+}
+
+// selectClusters replaces the clusters of a match's backends with the variants that its policies need. Mirrors
 // keep theirs.
-func (a *application) selectClusters(m *httprule.Match, e effective) {
+func (a *application) selectClusters(m *httprule.Match, tuners []object.Key) {
 	m.Backends = slices.Clone(m.Backends)
 	for i := range m.Backends {
 		if s, valid := a.clusters[m.Backends[i].Cluster]; valid {
-			if s.RouteRetry = m.Retry != nil && m.Retry.Backoff > 0; e.Tuned {
-				s.Policy = e.Policy
+			if s.RouteRetry = m.Retry != nil && m.Retry.Backoff > 0; len(tuners) > 0 {
+				s = s.WithPolicies(tuners)
 			}
 			m.Backends[i].Cluster, a.clusters[s.Cluster()] = s.Cluster(), s
 		}

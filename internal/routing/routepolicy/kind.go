@@ -1,5 +1,5 @@
 // Package routepolicy implements the behavior that all policies for HTTP traffic on Gateways share:
-// finding the policy of each rule, applying it, failing closed and status. Each subpackage supplies
+// finding the policies of each rule, applying them, failing closed and status. Each subpackage supplies
 // one [Kind], which only translates that kind's API fields (ADR 0060).
 package routepolicy
 
@@ -20,17 +20,28 @@ import (
 
 // Kind is the implementation of one policy kind. Its functions are pure, and receive only objects of
 // the type that Descriptor.New returns.
+//
+// That type's Spec has the fields TargetRefs, Binding and Merge. Each of its up to 64 other fields is a
+// setting, which a rule can take from one policy while it takes the other settings from another.
 type Kind struct {
 	object.Descriptor
 	// Targets returns spec.targetRefs.
 	Targets func(object.Object) []gatewayv1.LocalPolicyTargetReferenceWithSectionName
 	// References returns the other objects that a policy references, for analysis. It may be nil.
 	References func(object.Object) []policy.Reference
-	// Compile translates a policy for one Gateway.
+	// Compile translates a policy for one Gateway. It also receives copies of a usable policy that lack some,
+	// but not all, of its settings.
 	Compile func(object.Object, Env) Effect
 	// Tuning returns the cluster settings of a policy. Only a kind that sets [Effect.Tuned] needs it. It is
 	// separate from Compile, because the graph computes clusters before the policies that reference them.
 	Tuning func(object.Object) envoy.Tuning
+
+	// Group holds the JSON names of the fields that count as one setting.
+	Group []string
+	// Options holds those of the fields that are no settings. They affect only their own policy.
+	Options []string
+	// BeforeRedirect holds those of the inherited checks that also apply to a redirect from HTTP to HTTPS.
+	BeforeRedirect []string
 }
 
 // Effect is a compiled policy. The graph compares it with reflect.DeepEqual, so it holds no protobuf
@@ -42,7 +53,8 @@ type Effect struct {
 
 	Chains []stage.Chain // at most one per stage
 	// Resources holds the clusters and secrets that the chains need, other than those of [Env.Backend].
-	// Name them with [Env.Name]. A name must have the same content for every Gateway.
+	// Name them with [Env.Name]. A name must have the same content for every Gateway, and whichever other
+	// settings the policy has.
 	Resources []*resource.Resource
 	Defaults  httprule.Defaults
 	// Tuned gives the backends of the targets their own clusters, with the settings of [Kind.Tuning].

@@ -3,6 +3,7 @@ package routepolicy
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -38,6 +39,7 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 			if !known {
 				of := p.compiled.Get(c, usage{k, gw})
 				v, out.Message = verdict(kind, of.Effect), p.noteEmptyServices(c, out.Message, of.Backends)
+				v.Rejected = v.Rejected.And(p.overflow(c, usage{k, gw}))
 			}
 			v.Rejected = v.Rejected.And(problem)
 			out.Gateways[gw] = v
@@ -46,7 +48,20 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 			}
 		}
 	}
+	remarks, note := p.precedence(c, k, o)
+	out.Gaps, out.Message = append(out.Gaps, remarks...), out.Message+note
 	return out
+}
+
+// overflow returns the problem of a policy whose checks do not fit behind those of binding policies.
+func (p *Policies) overflow(c *incremental.Node, at usage) condition.Problem {
+	routes := key.Sorted(p.overflows.All(c, at), object.Key.Compare)
+	if len(routes) == 0 {
+		return condition.Problem{}
+	}
+	return condition.Problemf(gatewayv1.PolicyReasonInvalid,
+		"with its binding policies, %s has more authentication methods and external checks than a proxy can run, so its requests fail; remove one of them",
+		policy.Target{Object: routes[0]}).At("spec")
 }
 
 // maxListeners limits the listeners that a message names.
@@ -76,10 +91,11 @@ func (p *Policies) noteEmptyServices(c *incremental.Node, message string, servic
 }
 
 func (p *Policies) conflict(c *incremental.Node, k object.Key, t policy.Target) condition.Problem {
-	winner := p.indexes[k.Kind].Winner(c, t)
-	if winner.Object(k.Kind) == k {
+	attached := p.attached.Get(c, kindTarget{k.Kind, t})
+	if slices.Contains(attached, key.Name{Namespace: k.Namespace, Name: k.Name}) {
 		return condition.Problem{}
 	}
+	winner := attached[len(attached)-1]
 	return condition.Problemf(gatewayv1.PolicyReasonConflicted, "%s %s also targets %s and takes precedence there, because it is older or sorts first by name", k.Kind, winner, t)
 }
 

@@ -44,7 +44,7 @@ statuses:
   TrafficPolicy/shop/gateway:
     ancestors:
       "Gateway shop/web":
-        - "Accepted=True"
+        - "Accepted=True Accepted: the policy is attached; more specific policies (shop/listener, shop/login) replace its timeouts, loadBalancer, circuitBreaker, healthCheck on their targets"
         - "ResolvedRefs=True"
   TrafficPolicy/shop/invalid:
     ancestors:
@@ -61,7 +61,7 @@ statuses:
   TrafficPolicy/shop/login:
     ancestors:
       "Gateway shop/web":
-        - "Accepted=True"
+        - "Accepted=True Accepted: the policy is attached; the policy turns off timeouts, loadBalancer, circuitBreaker, healthCheck of TrafficPolicy shop/gateway on its targets, because it does not set merge: true; the policy turns off maxRequestBodyKiB of TrafficPolicy shop/listener on its targets, because it does not set merge: true"
         - "ResolvedRefs=True"
   TrafficPolicy/shop/login-too:
     ancestors:

@@ -18,20 +18,22 @@ import (
 
 // addPolicies records the policies of a rule, and the others that target it as candidates.
 func (a *attempt) addPolicies(rule selectedRule) {
+	denied := slices.ContainsFunc(rule.Policies, func(p route.AppliedPolicy) bool { return p.Denies })
 	for _, p := range rule.Policies {
 		a.Policies = append(a.Policies, Policy{
-			Object: p.Policy.String(), Target: p.Target.String(), Section: p.Section, Detail: a.settings(p.Policy), Restricts: p.Restricts && !p.Denies,
+			Object: p.Policy.String(), Target: p.Target.String(), Section: p.Section, Detail: a.settings(p.Policy, p.Omitted), Restricts: p.Restricts && !denied,
+			Omitted: strings.Join(p.Omitted, ", "),
 		})
+		if p.RedirectsFirst {
+			a.note("the rule only redirects to HTTPS, so %s asks for no credentials here", p.Policy)
+		}
 	}
 	site := routepolicy.Site{Route: rule.Origin, Listener: key.Section{Parent: a.listener.Parent(), Section: a.listener.Name}, Gateway: a.gateway.Name}
 	targets := site.Targets(rule.set.Section(rule.Rule))
 	for _, kind := range routing.RoutePolicyKinds() {
-		var applied route.AppliedPolicy
-		if i := slices.IndexFunc(rule.Policies, func(p route.AppliedPolicy) bool { return p.Policy.Kind == kind.Kind }); i >= 0 {
-			applied = rule.Policies[i]
-		}
+		applied := slices.DeleteFunc(slices.Clone(rule.Policies), func(p route.AppliedPolicy) bool { return p.Policy.Kind != kind.Kind })
 		for _, k := range a.keys {
-			if k.Kind == kind.Kind && k != applied.Policy {
+			if k.Kind == kind.Kind && !slices.ContainsFunc(applied, func(p route.AppliedPolicy) bool { return p.Policy == k }) {
 				a.addLosingPolicy(k, kind.ResolveTargets(a.in.Objects[k]), applied, targets)
 			}
 		}
@@ -39,23 +41,36 @@ func (a *attempt) addPolicies(rule selectedRule) {
 }
 
 // addLosingPolicy records a policy if one of its own targets is among those of the rule, which are ordered
-// from the most to the least specific. applied is zero if no policy of the kind applies.
-func (a *attempt) addLosingPolicy(k object.Key, own []policy.Target, applied route.AppliedPolicy, targets []policy.Target) {
+// from the most to the least specific. applied holds the policies of the kind that apply.
+func (a *attempt) addLosingPolicy(k object.Key, own []policy.Target, applied []route.AppliedPolicy, targets []policy.Target) {
 	c := Candidate{Object: k.String(), Reason: LowerPrecedence}
 	level := slices.IndexFunc(targets, func(t policy.Target) bool { return slices.Contains(own, t) })
-	switch winner := slices.Index(targets, policy.Target{Object: applied.Target, Section: applied.Section}); {
+	var rival string
+	var specific []string
+	for _, p := range applied {
+		switch at := slices.Index(targets, policy.Target{Object: p.Target, Section: p.Section}); {
+		case at < level:
+			specific = append(specific, p.Policy.String())
+		case at == level && !a.binding(p.Policy):
+			rival = p.Policy.String()
+		}
+	}
+	switch {
 	case level < 0:
 		i := slices.IndexFunc(own, func(t policy.Target) bool { return slices.Contains(targets, policy.Target{Object: t.Object}) })
 		if i < 0 {
 			return
 		}
 		c.Reason, c.Message = NotAttached, "it targets "+own[i].String()
-	case winner < 0 || level < winner:
+	case a.binding(k) || rival == "" && len(specific) == 0:
 		c.Reason, c.Message = Rejected, a.policyProblem(k)
-	case level == winner:
-		c.Message = applied.Policy.String() + " has the same target, and is older or sorts first by name"
+	case rival != "":
+		c.Message = rival + " has the same target, and is older or sorts first by name"
 	default:
-		c.Message = applied.Policy.String() + " has a more specific target, and policies are not merged"
+		c.Message = "replaced by the more specific " + strings.Join(specific, " and ")
+		if lost := a.settings(k, []string{"merge"}); lost != "" {
+			c.Message += ": " + lost
+		}
 	}
 	a.add(c)
 }
@@ -69,13 +84,18 @@ func (a *attempt) policyProblem(k object.Key) string {
 	return cmp.Or(message, "it is not accepted")
 }
 
-// settings lists the fields that a policy's spec sets.
-func (a *attempt) settings(k object.Key) string {
+// settings lists the fields that a policy's spec sets, other than the omitted ones.
+func (a *attempt) settings(k object.Key, omitted []string) string {
+	return strings.Join(slices.DeleteFunc(a.specFields(k), func(name string) bool { return name == "targetRefs" || slices.Contains(omitted, name) }), ", ")
+}
+
+func (a *attempt) binding(k object.Key) bool { return slices.Contains(a.specFields(k), "binding") }
+
+func (a *attempt) specFields(k object.Key) []string {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(a.in.Objects[k])
 	spec, valid := fields["spec"].(map[string]any)
 	if err != nil || !valid {
-		return ""
+		return nil
 	}
-	delete(spec, "targetRefs")
-	return strings.Join(slices.Sorted(maps.Keys(spec)), ", ")
+	return slices.Sorted(maps.Keys(spec))
 }

@@ -58,6 +58,8 @@ type Policy struct {
 	Detail  string `json:"detail,omitempty"`
 	// Restricts means that the outcomes apply only to requests that pass the policy's checks.
 	Restricts bool `json:"restricts,omitempty"`
+	// Omitted lists the settings of the policy that do not apply to the request, separated by commas.
+	Omitted string `json:"omitted,omitempty"`
 }
 
 // Outcome is what happens to a share of the requests. Either Backend, Status or Closed is set.

@@ -187,8 +187,8 @@ func (tr *translator) addCollections() {
 	tr.clusters = cluster.New(s, cluster.Config{
 		Entries: tr.entries, Credentials: tr.credentials, Policies: tr.backendTLS, SharedWorkers: tr.config.SharedWorkers, Guard: tr.config.Guard, Mesh: peers,
 		Settings: func(c *incremental.Node, n key.Name) gateway.Backends { return tr.gateway.Get(c, n).Backends },
-		Tuning: func(c *incremental.Node, k object.Key) envoy.Tuning {
-			return tr.config.RoutePolicyKinds.Tuning(tr.entries, c, k)
+		Tuning: func(c *incremental.Node, policies []object.Key) envoy.Tuning {
+			return tr.config.RoutePolicyKinds.Tuning(tr.entries, c, policies)
 		},
 	})
 	tr.routePolicies = routepolicy.New(s, routepolicy.Config{Kinds: tr.config.RoutePolicyKinds, Entries: tr.entries, Clusters: tr.clusters})

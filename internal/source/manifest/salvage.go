@@ -38,6 +38,7 @@ var (
 type outline struct {
 	apiVersion string
 	key        object.Key
+	binding    bool
 	section    string              // the last of metadata, spec and targetRefs
 	targets    []map[string]string // may include other references, which have no kind of a target
 }
@@ -53,6 +54,8 @@ func scan(text []byte) (documents []Document) {
 			o.section = name
 		case "targetRefs", "targetRef":
 			o.section, o.targets = "targetRefs", append(o.targets, map[string]string{})
+		case "binding":
+			o.binding = o.binding || o.section != "metadata" && value != "false"
 		case "-", "{":
 			if o.section == "targetRefs" && len(o.targets[len(o.targets)-1]) > 0 {
 				o.targets = append(o.targets, map[string]string{})
@@ -92,7 +95,7 @@ func (o *outline) set(name, value string) {
 // appendTo appends the object, unless its kind is unknown or belongs to another API group.
 func (o *outline) appendTo(documents []Document) []Document {
 	d, known := routing.Describe(o.key.Kind)
-	raw, err := json.Marshal(map[string][]map[string]string{"targetRefs": o.targets})
+	raw, err := json.Marshal(map[string]any{"targetRefs": o.targets, "binding": o.binding})
 	if !known || err != nil || o.apiVersion != "" && !strings.HasPrefix(o.apiVersion, d.Resource.Group) {
 		return documents
 	}

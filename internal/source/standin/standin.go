@@ -1,11 +1,13 @@
 // Package standin builds the replacement for an invalid policy of a kind that fails closed. Dropping such
 // a policy would open its targets, and its last good version may allow what the invalid one was meant to
-// deny. The stand-in names the targets and nothing else, so the routing graph makes their requests fail.
+// deny. The stand-in has only the targets and the field binding, so the routing graph makes their
+// requests fail.
 package standin
 
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,6 +28,11 @@ type target struct {
 	SectionName string `json:"sectionName,omitempty"`
 }
 
+type standInSpec struct {
+	TargetRefs []target `json:"targetRefs"`
+	Binding    bool     `json:"binding,omitempty"`
+}
+
 // Needed reports whether an invalid object of the kind needs a stand-in.
 func Needed(kind object.Kind) bool {
 	d, _ := routing.Describe(kind)
@@ -33,7 +40,7 @@ func Needed(kind object.Kind) bool {
 }
 
 // New returns a policy with the targets that can be read from any of the given JSON manifests, and that
-// policy's own manifest. The manifests may be malformed or nil.
+// policy's own manifest. It is binding if one of them may be. The manifests may be malformed or nil.
 func New(k object.Key, manifests ...[]byte) (policy object.Object, manifest []byte, err error) {
 	d, _ := routing.Describe(k.Kind)
 	var targets []target
@@ -47,7 +54,7 @@ func New(k object.Key, manifests ...[]byte) (policy object.Object, manifest []by
 	manifest, err = json.Marshal(map[string]any{
 		"apiVersion": d.Resource.GroupVersion().String(), "kind": k.Kind,
 		"metadata": map[string]string{"namespace": k.Namespace, "name": k.Name},
-		"spec":     map[string][]target{"targetRefs": targets},
+		"spec":     standInSpec{targets, slices.ContainsFunc(manifests, mayBind)},
 	})
 	if policy = d.New(); err == nil {
 		err = json.Unmarshal(manifest, policy)
@@ -57,6 +64,19 @@ func New(k object.Key, manifests ...[]byte) (policy object.Object, manifest []by
 	}
 	return policy, manifest, nil
 }
+
+// mayBind reports whether a JSON manifest has the field binding with any value but false. It tolerates wrong
+// indentation and letter case.
+func mayBind(manifest []byte) bool {
+	var root struct{ Spec, Binding json.RawMessage } // not the metadata, whose labels have arbitrary names
+	if json.Unmarshal(manifest, &root) != nil {
+		return false
+	}
+	return root.Binding != nil && string(root.Binding) != "false" ||
+		slices.ContainsFunc(bindingField.FindAllSubmatch(root.Spec, -1), func(m [][]byte) bool { return len(m[1]) == 0 })
+}
+
+var bindingField = regexp.MustCompile(`(?i)[{,]\s*"binding"\s*:\s*("?false)?`)
 
 // HasTargets reports whether a target can be read from a JSON manifest.
 func HasTargets(manifest []byte) bool { return len(targetsOf(manifest)) > 0 }

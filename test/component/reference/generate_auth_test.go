@@ -81,6 +81,7 @@ func (g *generator) authPolicy(i int, target object.Object, section *gatewayv1.S
 		ranges := []configv1.CIDR{pick[configv1.CIDR](g, "127.0.0.0/8", "192.0.2.0/24")}
 		o.Spec.ClientIP = pick(g, &configv1.ClientIPFilter{Allow: ranges}, &configv1.ClientIPFilter{Deny: ranges})
 	}
+	o.Spec.Binding, o.Spec.Merge = g.chance(15), g.chance(40)
 	return o
 }
 

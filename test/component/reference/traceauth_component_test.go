@@ -15,15 +15,32 @@ import (
 	"aether.io/aether/test/component/reference"
 )
 
-// denial returns the status with which the generated AuthPolicy that a trace names denies a request, or 0. If
+// denial returns the status with which the generated AuthPolicies that a trace names deny a request, or 0. If
 // the trace names the wrong policy, Envoy's response differs for some credentials.
 func denial(in *analyze.Translation, result *trace.Result, q reference.Request) int {
-	i := slices.IndexFunc(result.Policies, func(p trace.Policy) bool { return p.Restricts })
-	if i < 0 {
-		return 0
+	merged := 0 // the address list of merged policies comes before their authentication
+	for _, p := range result.Policies {
+		if !p.Restricts {
+			continue
+		}
+		k, _ := object.ParseKey(p.Object)
+		spec := in.Objects[k].(*configv1.AuthPolicy).Spec
+		if strings.Contains(p.Omitted, "clientIP") {
+			spec.ClientIP = nil
+		}
+		if strings.Contains(p.Omitted, "basic") || strings.Contains(p.Omitted, "jwt") {
+			spec.Basic, spec.JWT = nil, nil
+		}
+		status := denialBy(spec, q)
+		if spec.Binding && status != 0 {
+			return status
+		}
+		merged = max(merged, status)
 	}
-	k, _ := object.ParseKey(result.Policies[i].Object)
-	spec := in.Objects[k].(*configv1.AuthPolicy).Spec
+	return merged
+}
+
+func denialBy(spec configv1.AuthPolicySpec, q reference.Request) int {
 	const own = "127.0.0.0/8"
 	if ip := spec.ClientIP; ip != nil && (slices.Contains(ip.Deny, own) || len(ip.Allow) > 0 && !slices.Contains(ip.Allow, own)) {
 		return 403

@@ -6,6 +6,13 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
+// Codes for the precedence between policies.
+const (
+	PolicyDropsChecks ID = "AET3304"
+	PolicyReplaces    ID = "AET3305"
+	PolicyOverridden  ID = "AET3306"
+)
+
 // routePolicies returns the codes for policies on Gateways and routes.
 func routePolicies() []Code {
 	const accepted, traffic, auth = "Accepted", configv1.KindTrafficPolicy, configv1.KindAuthPolicy
@@ -18,7 +25,7 @@ func routePolicies() []Code {
 		},
 		{
 			ID: "AET3302", Severity: Error, Title: "another policy of the same kind has the same target",
-			Meaning: "Policies are not merged. Only the older one applies to that target. If both have the same creation time, the first by name applies.",
+			Meaning: "Neither policy is binding, so only the older one applies to that target. If both have the same creation time, the first by name applies.",
 			Fix:     "Combine the two policies, or give each a different sectionName.",
 			From:    []Condition{{traffic, accepted, string(gatewayv1.PolicyReasonConflicted)}, {auth, accepted, string(gatewayv1.PolicyReasonConflicted)}},
 		},
@@ -27,6 +34,21 @@ func routePolicies() []Code {
 			Meaning: "The policy has a value that Aether cannot apply, or its target carries no HTTP requests of a Gateway. The policy is ignored, and traffic is served without it.",
 			Fix:     "Correct the field named in the message.",
 			From:    []Condition{{traffic, accepted, ""}},
+		},
+		{
+			ID: PolicyDropsChecks, Severity: Warning, Title: "an AuthPolicy turns off checks of a less specific policy",
+			Meaning: "By default, the most specific policy replaces the others completely. Clients that fail the named checks can therefore reach this policy's targets.",
+			Fix:     "To keep the checks, set merge: true in this policy, or binding: true in the less specific one.",
+		},
+		{
+			ID: PolicyReplaces, Severity: Info, Title: "a policy replaces settings of a less specific policy",
+			Meaning: "The named settings of the less specific policy do not apply to this policy's targets.",
+			Fix:     "If that is not intended, set merge: true in this policy and leave those settings out, or set binding: true in the less specific policy.",
+		},
+		{
+			ID: PolicyOverridden, Severity: Warning, Title: "a binding policy overrides a setting or an exemption",
+			Meaning: "No other policy can replace or lift the settings of a policy with binding: true. This policy's other settings still apply.",
+			Fix:     "Remove the setting or the exemption, or ask the owner of the binding policy to change it.",
 		},
 	}
 }

@@ -30,6 +30,10 @@ func Kind() routepolicy.Kind {
 		},
 		References: references,
 		Compile:    compile,
+
+		Group:          []string{"basic", "jwt", "oidc"},
+		Options:        []string{"public"},
+		BeforeRedirect: []string{"clientIP"},
 	}
 }
 

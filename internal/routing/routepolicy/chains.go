@@ -1,0 +1,58 @@
+package routepolicy
+
+import (
+	"cmp"
+	"slices"
+
+	"aether.io/aether/internal/envoy/stage"
+)
+
+// chains returns the filters of a rule's policies, or false if they do not fit into the stages.
+func (s Site) chains(policies []effective) ([]stage.Chain, bool) {
+	type ranked struct {
+		stage.Chain
+		of *effective
+	}
+	var all []ranked
+	for i := range policies {
+		e := &policies[i]
+		for _, chain := range e.Chains {
+			if chain.Stateful {
+				chain.Name += "|" + s.Route.String()
+				if e.Target == s.Route && e.Section != "" {
+					chain.Name += "/" + e.Section
+				}
+			}
+			all = append(all, ranked{chain, e})
+		}
+	}
+	// Merged policies share a stage in the order of their last fields.
+	slices.SortStableFunc(all, func(a, b ranked) int {
+		return cmp.Or(cmp.Compare(a.of.layer, b.of.layer), cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.of.applied(), b.of.applied()))
+	})
+	var list, others []stage.Chain
+	for _, r := range all {
+		if !r.of.Restricts {
+			others = append(others, r.Chain)
+		}
+	}
+	for _, r := range all {
+		if r.of.Restricts { // each other chain precedes the first check of a later stage
+			for len(others) > 0 && others[0].Stage < r.Stage {
+				list, others = append(list, others[0]), others[1:]
+			}
+			list = append(list, r.Chain)
+		}
+	}
+	return stage.Arrange(append(list, others...))
+}
+
+// lastCheck returns the most specific policy of the last layer that restricts access. There must be one.
+func lastCheck(policies []effective) (last *effective) {
+	for i := range policies {
+		if e := &policies[i]; e.Restricts && (last == nil || e.layer > last.layer) {
+			last = e
+		}
+	}
+	return last
+}
