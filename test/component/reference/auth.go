@@ -37,7 +37,7 @@ func checksOf(p *configv1.AuthPolicy) (list []check) {
 func (w *Model) checks(l listener, c candidate) []check {
 	var binding, others, specific []check
 	merging := true
-	for _, attached := range w.attached(l, c) {
+	for _, attached := range w.policiesOf(l, c) {
 		var bound, here []check
 		for _, p := range attached {
 			for _, own := range checksOf(p) {
@@ -67,8 +67,8 @@ func redirectsToHTTPS(l listener, c candidate) bool {
 	})
 }
 
-// attached returns the policies without a conflict for each target of a rule, from the most specific target.
-func (w *Model) attached(l listener, c candidate) (byTarget [][]*configv1.AuthPolicy) {
+// policiesOf returns the policies without a conflict for each target of a rule, from the most specific target.
+func (w *Model) policiesOf(l listener, c candidate) (byTarget [][]*configv1.AuthPolicy) {
 	rule := value(c.route.Spec.Rules[c.rule].Name, "")
 	levels := []struct {
 		kind, namespace, name string
