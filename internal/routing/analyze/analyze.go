@@ -95,6 +95,7 @@ type LoadProblem struct {
 	Unknown      bool // the field is unknown
 	Experimental bool // only the Gateway API's experimental channel has the field or value
 	Pasted       bool // a valid value has an invisible or typographic character
+	Empty        bool // a null or an empty list can widen access
 }
 
 // Finding is one result of an analysis.
@@ -231,6 +232,8 @@ func (d *Document) classify(w LoadProblem) (code.ID, code.Severity) {
 		return code.IgnoredKind, code.Info
 	case d.Key == (object.Key{}):
 		return code.Unreadable, code.Error
+	case w.Empty:
+		return code.EmptyField, code.Error
 	case w.Pasted:
 		return code.Pasted, code.Warning
 	case mesh && w.Unknown:

@@ -52,6 +52,7 @@ func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessag
 	var out []analyze.Document
 	for i := range docs {
 		raw := docs[i].Raw
+		docs[i].Stored = true
 		d := r.decode(ctx, &docs[i])
 		if slices.ContainsFunc(d.Problems, func(p analyze.LoadProblem) bool { return p.Experimental }) {
 			// The cluster has the experimental CRDs, so the controller sees the object as it is stored.

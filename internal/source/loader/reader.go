@@ -182,7 +182,7 @@ func (r *Reader) decode(ctx context.Context, doc *manifest.Document) analyze.Doc
 	}
 	for _, f := range found {
 		d.Problems = append(d.Problems, analyze.LoadProblem{
-			Path: f.Path, Message: f.Message, Unknown: f.Unknown, Experimental: f.Experimental, Pasted: f.Pasted,
+			Path: f.Path, Message: f.Message, Unknown: f.Unknown, Experimental: f.Experimental, Pasted: f.Pasted, Empty: f.Empty,
 			Rejected: f.Severity == manifest.Refused, Ignored: f.Severity == manifest.Ignored,
 		})
 	}

@@ -61,7 +61,12 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 	case k.Kind == object.MeshConfig:
 		r.meshConfig()
 	case k.admit == nil:
+		empty := k.emptyFields(doc.content["spec"])
+		if doc.Stored {
+			empty = append(empty, r.droppedNulls(meta.Annotations)...)
+		}
 		r.custom(ctx, old)
+		r.reportEmpty(empty)
 	default:
 		r.core()
 	}
@@ -108,6 +113,10 @@ func (r *decoding) addErrors(errs field.ErrorList) {
 			r.Findings = append(r.Findings, f)
 			continue
 		}
+		inside := func(o *field.Error) bool { return o.Field != e.Field && within(o.Field, e.Field) }
+		if strings.Contains(e.Detail, " evaluating rule: ") && slices.ContainsFunc(errs, inside) {
+			continue // a CEL rule could not read a malformed value, which has its own error
+		}
 		path := e.Field
 		if path == "<nil>" {
 			path = ""
@@ -124,6 +133,9 @@ const quoteHint = ": put quotes around it"
 func (r *decoding) explain(e *field.Error) string {
 	about := *e
 	about.Detail = strings.TrimPrefix(e.Detail, e.Field+" in body ")
+	if text := r.explainForm(&about); text != "" {
+		return text
+	}
 	want, _, isType := strings.Cut(about.Detail, ": ")
 	if e.Type != field.ErrorTypeTypeInvalid || !isType || !strings.HasPrefix(want, "must be of type ") {
 		return about.ErrorBody()
@@ -238,7 +250,7 @@ func (r *decoding) custom(ctx context.Context, old *Document) {
 	unknown, errs := r.decoder.crds.Admit(ctx, u, before)
 	delete(u.Object, "metadata")
 	severity := Warning
-	if r.kind.Kind == object.GatewayParameters || r.kind.Kind == object.AccessPolicy || r.kind.FailClosed { // an ignored typo would change a deployment or widen a rule
+	if r.kind.Kind == object.GatewayParameters || r.kind.restrictsAccess() { // an ignored typo would change a deployment or widen a rule
 		severity = Refused
 	}
 	r.addErrors(errs)

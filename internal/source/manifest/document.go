@@ -42,6 +42,7 @@ type Finding struct {
 	Unknown      bool   // the finding is about an unknown field
 	Experimental bool   // only the Gateway API's experimental channel has the field or value
 	Pasted       bool   // a valid value has an invisible or typographic character
+	Empty        bool   // a null or an empty list can widen access
 }
 
 // Document is one parsed object that has not been validated yet.
@@ -52,6 +53,7 @@ type Document struct {
 	Findings []Finding
 	Item     string          // the path of the object within its List, such as items[2]
 	Foreign  *foreign.Object // set for an unsupported kind that targets other objects
+	Stored   bool            // the object comes from an API server; the caller sets it
 
 	content map[string]any // the decoded form of Raw; Decode modifies and then drops it
 	pasted  []pasted

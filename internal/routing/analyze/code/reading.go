@@ -12,6 +12,7 @@ const (
 	Dropped         ID = "AET0008"
 	NoEffect        ID = "AET0009"
 	Pasted          ID = "AET0011"
+	EmptyField      ID = "AET0012"
 	Uncoded         ID = "AET0099"
 )
 
@@ -67,6 +68,11 @@ func reading() []Code {
 			ID: Pasted, Severity: Warning, Title: "a value has an invisible or typographic character",
 			Meaning: "The value is valid and is used as written, including a character such as a no-break space or a curly quote. Such characters usually come from pasted text, and keep names and matches from being equal.",
 			Fix:     "Retype the value. If the character is intended, write it as an escape sequence in a double-quoted string.",
+		},
+		{
+			ID: EmptyField, Severity: Error, Title: "a field that restricts access is null or empty",
+			Meaning: "Kubernetes treats the field as absent, so the object can allow more than intended. The usual cause is a template with an unset value. Standalone mode rejects the object. A cluster may accept it without the restriction.",
+			Fix:     "Give the field a value. If the restriction is not wanted, remove the field.",
 		},
 		{
 			ID: Uncoded, Severity: Warning, Title: "the controller would report a problem that has no specific code",
