@@ -95,6 +95,12 @@ clients: {trustedHops: 0, proxyProtocol: {mode: "Off", trustedCIDRs: [10.0.0.0/8
 drainSeconds: 600
 routeScopes: Auto`, ""},
 		"nothing set":                      {"{}", ""},
+		"logged headers":                   {"accessLogs: {requestHeaders: [X-Auth-Request-User, Idempotency-Key], responseHeaders: [X-Remaining-Tokens]}", ""},
+		"a logged password":                {"accessLogs: {requestHeaders: [Proxy-AUTHORIZATION]}", "can carry credentials"},
+		"a logged API key":                 {"accessLogs: {requestHeaders: [X-API-Key]}", "can carry credentials"},
+		"a logged cookie":                  {"accessLogs: {responseHeaders: [Set-Cookie]}", "spec.accessLogs.responseHeaders[0]"},
+		"an address header from any peer":  {"clients: {trustedProxies: {addressHeader: X-Real-IP}}", "trustedProxies.cidrs"},
+		"a subject as the host":            {"clients: {tls: {clientCertificateHeaders: [{name: Host, from: Subject}]}}", "manages this header"},
 		"an unknown mode":                  {"mode: Both", "spec.mode"},
 		"replicas and autoscaling":         {"dedicated: {replicas: 2, autoscaling: {}}", "mutually exclusive"},
 		"min over max":                     {"dedicated: {autoscaling: {minReplicas: 3, maxReplicas: 2}}", "must not exceed"},

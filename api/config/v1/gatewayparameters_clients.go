@@ -1,5 +1,7 @@
 package configv1
 
+import "cmp"
+
 // ProxyProtocolMode controls whether connections start with a PROXY protocol header.
 //
 // +kubebuilder:validation:Enum=Off;Accept;Require
@@ -38,6 +40,11 @@ type ClientPolicy struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=100
 	TrustedHops *int32 `json:"trustedHops,omitempty"`
+
+	// Trusts the forwarding headers of proxies with certain addresses, and of no other peer. A Gateway's
+	// value replaces that of its class as a whole.
+	// +optional
+	TrustedProxies *TrustedProxies `json:"trustedProxies,omitempty"`
 
 	// PROXY protocol settings for incoming connections.
 	// +optional
@@ -90,6 +97,13 @@ type ClientPolicy struct {
 	// +kubebuilder:validation:Maximum=604800
 	StreamIdleTimeoutSeconds *int32 `json:"streamIdleTimeoutSeconds,omitempty"`
 
+	// Seconds after which a UDP session without datagrams in either direction ends. A change ends the
+	// open sessions. Default 30.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=604800
+	UDPIdleTimeoutSeconds *int32 `json:"udpIdleTimeoutSeconds,omitempty"`
+
 	// TCP keepalive for client connections. Disabled unless this field is set. A change reopens the
 	// Gateway's ports, which refuse connections for a moment.
 	// +optional
@@ -103,6 +117,30 @@ type ClientPolicy struct {
 	// +optional
 	HTTP3 *HTTP3 `json:"http3,omitempty"`
 }
+
+// TrustedProxies identifies the HTTP proxies in front of a Gateway.
+//
+// +kubebuilder:object:generate=true
+type TrustedProxies struct {
+	// Address ranges of the proxies. An empty list trusts no peer. The client address is the last entry of
+	// X-Forwarded-For outside these ranges, unless addressHeader or clients.trustedHops selects it.
+	// +required
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=256
+	CIDRs []CIDR `json:"cidrs"`
+
+	// Header in which the proxies send the client address, such as CF-Connecting-IP or X-Real-IP. It takes
+	// precedence over clients.trustedHops. Leave it unset to use X-Forwarded-For.
+	// +optional
+	AddressHeader ClientHeaderName `json:"addressHeader,omitempty"`
+}
+
+// ClientHeaderName is the name of a request header that describes the client, in any case.
+//
+// +kubebuilder:validation:MaxLength=64
+// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][-A-Za-z0-9]*$`
+// +kubebuilder:validation:XValidation:rule="!self.matches('^(?i)(host|(proxy-)?connection|content-length|expect|keep-alive|te|trailer|transfer-encoding|upgrade|forwarded|trace(parent|state)|x-request-id|x-forwarded-(for|host|port|proto|client-cert)|x-(envoy|aether)-.*)$')",message="the proxy manages this header itself; choose another name or remove the setting"
+type ClientHeaderName string
 
 // HTTP3 configures HTTP/3 for clients.
 //
@@ -151,6 +189,22 @@ type ClientTLS struct {
 	// Minimum TLS version that clients must use. Default 1.2.
 	// +optional
 	MinVersion *TLSVersion `json:"minVersion,omitempty"`
+
+	// Client certificate verification by hostname, on all ports. For its hostname, an entry replaces the
+	// Gateway's spec.tls.frontend. Default none.
+	// +optional
+	// +listType=map
+	// +listMapKey=hostname
+	// +kubebuilder:validation:MaxItems=128
+	ClientCertificates []HostClientCertificates `json:"clientCertificates,omitempty"`
+
+	// Request headers that describe the client's certificate to backends. They also apply with the Gateway's
+	// spec.tls.frontend. Every listener removes the values that clients send. Default none.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=16
+	ClientCertificateHeaders []ClientCertificateHeader `json:"clientCertificateHeaders,omitempty"`
 }
 
 func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
@@ -163,15 +217,21 @@ func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
 	}
 	return &ClientPolicy{
 		TrustedHops:     pick(0, g.TrustedHops, c.TrustedHops),
+		TrustedProxies:  cmp.Or(g.TrustedProxies, c.TrustedProxies),
 		ProxyProtocol:   &ProxyProtocol{Mode: pick(DefaultProxyProtocol, gp.Mode, cp.Mode), TrustedCIDRs: trusted},
 		ConnectionLimit: pick(0, g.ConnectionLimit, c.ConnectionLimit),
-		TLS:             &ClientTLS{MinVersion: pick(DefaultTLSMinVersion, gt.MinVersion, ct.MinVersion)},
+		TLS: &ClientTLS{
+			MinVersion:               pick(DefaultTLSMinVersion, gt.MinVersion, ct.MinVersion),
+			ClientCertificates:       listOf(gt.ClientCertificates, ct.ClientCertificates),
+			ClientCertificateHeaders: listOf(gt.ClientCertificateHeaders, ct.ClientCertificateHeaders),
+		},
 
 		HeadersWithUnderscores:   pick(UnderscoresDrop, g.HeadersWithUnderscores, c.HeadersWithUnderscores),
 		MaxHeadersKiB:            pick(60, g.MaxHeadersKiB, c.MaxHeadersKiB),
 		Upgrades:                 listOf(g.Upgrades, c.Upgrades),
 		IdleTimeoutSeconds:       pick(3600, g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		StreamIdleTimeoutSeconds: pick(300, g.StreamIdleTimeoutSeconds, c.StreamIdleTimeoutSeconds),
+		UDPIdleTimeoutSeconds:    pick(30, g.UDPIdleTimeoutSeconds, c.UDPIdleTimeoutSeconds),
 		TCPKeepalive:             keepalive,
 		HTTP2:                    effectiveWindows(orZero(c.HTTP2), orZero(g.HTTP2), 1024),
 		HTTP3:                    &HTTP3{Enabled: pick(false, orZero(g.HTTP3).Enabled, orZero(c.HTTP3).Enabled)},

@@ -22,7 +22,8 @@ const (
 // A GatewayClass that sets AllowExternalNames to false overrides the Gateway.
 //
 // Exactly one of Replicas and Autoscaling is set in the result. All other pointers are non-nil, except
-// IPFamilyPolicy and the fields of PodTemplate, which have no defaults, and the backend idle timeout,
+// those in lists, IPFamilyPolicy, TrustedProxies, AccessLogs and the fields of PodTemplate,
+// which have no defaults, and the backend idle timeout,
 // whose default depends on the protocol. The result shares no memory with the arguments.
 func EffectiveGatewayParameters(class, gateway *GatewayParametersSpec) *GatewayParametersSpec {
 	c, g := orZero(class).DeepCopy(), orZero(gateway).DeepCopy()
@@ -32,6 +33,7 @@ func EffectiveGatewayParameters(class, gateway *GatewayParametersSpec) *GatewayP
 		Dedicated:    effectiveDedicated(orZero(c.Dedicated), orZero(g.Dedicated)),
 		Clients:      effectiveClients(orZero(c.Clients), orZero(g.Clients)),
 		Backends:     effectiveBackends(orZero(c.Backends), orZero(g.Backends)),
+		AccessLogs:   effectiveAccessLogs(c.AccessLogs, g.AccessLogs),
 		DrainSeconds: pick(DefaultDrainSeconds, g.DrainSeconds, c.DrainSeconds),
 		RouteScopes:  pick(DefaultRouteScopes, g.RouteScopes, c.RouteScopes),
 	}

@@ -35,6 +35,7 @@ clients:
   maxHeadersKiB: 60
   idleTimeoutSeconds: 3600
   streamIdleTimeoutSeconds: 300
+  udpIdleTimeoutSeconds: 30
   tcpKeepalive: {idleSeconds: 0, intervalSeconds: 10, probes: 3}
   http2: {streamWindowKiB: 1024, connectionWindowKiB: 16384}
   http3: {enabled: false}
@@ -59,6 +60,11 @@ routeScopes: Auto
 			"{drainSeconds: 30, clients: {trustedHops: 2, proxyProtocol: {mode: Accept, trustedCIDRs: [10.0.0.0/8]}}}",
 			`{drainSeconds: 0, clients: {trustedHops: 0, proxyProtocol: {mode: "Off"}}}`,
 			`{drainSeconds: 0, clients: {trustedHops: 0, proxyProtocol: {mode: "Off", trustedCIDRs: [10.0.0.0/8]}}}`,
+		},
+		"trusted proxies are replaced as a whole, and logged headers by list": {
+			"{clients: {trustedProxies: {cidrs: [10.0.0.0/8], addressHeader: a}}, accessLogs: {requestHeaders: [a], responseHeaders: [b]}}",
+			"{clients: {trustedProxies: {cidrs: []}}, accessLogs: {requestHeaders: [c]}}",
+			"{clients: {trustedProxies: {cidrs: []}}, accessLogs: {requestHeaders: [c], responseHeaders: [b]}}",
 		},
 		"backend settings merge by field": {
 			"{backends: {idleTimeoutSeconds: 30, tcpKeepalive: {probes: 5}}}", "{backends: {idleTimeoutSeconds: 0, tcpKeepalive: {idleSeconds: 20}}}",

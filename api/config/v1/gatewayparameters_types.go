@@ -82,6 +82,10 @@ type GatewayParametersSpec struct {
 	// +optional
 	Backends *BackendPolicy `json:"backends,omitempty"`
 
+	// Additional fields for access logs. A MeshConfig turns the logs on.
+	// +optional
+	AccessLogs *GatewayAccessLogs `json:"accessLogs,omitempty"`
+
 	// Seconds that open connections are given to finish when a dedicated proxy stops or replaces a
 	// filter chain. Ignored in Shared mode, because Envoy has a single drain time for all listeners.
 	// Default 600.

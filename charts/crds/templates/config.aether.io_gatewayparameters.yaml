@@ -53,6 +53,43 @@ spec:
               GatewayParametersSpec is the desired configuration. The documented defaults apply to fields that
               neither the Gateway's nor the GatewayClass's parameters set.
             properties:
+              accessLogs:
+                description: Additional fields for access logs. A MeshConfig turns
+                  the logs on.
+                properties:
+                  requestHeaders:
+                    description: Request headers to log. Headers that carry credentials
+                      are not allowed. Default none.
+                    items:
+                      description: LoggedHeaderName is the name of a header that carries
+                        no credentials, in any case.
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: this header can carry credentials, which access logs
+                          must not contain; remove it from the list
+                        rule: '!self.matches(''(?i)authorization|authentication|cookie|secret|passw|credential|assertion|[cx]srf|(token|signature)(-|$)|(api|access|auth|private|subscription|functions|license)-?key|(auth|jwt|otp|session(-?id)?)$|^sec-websocket-protocol$|^x-aether-'')'
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: set
+                  responseHeaders:
+                    description: Response headers to log. Headers that carry credentials
+                      are not allowed. Default none.
+                    items:
+                      description: LoggedHeaderName is the name of a header that carries
+                        no credentials, in any case.
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: this header can carry credentials, which access logs
+                          must not contain; remove it from the list
+                        rule: '!self.matches(''(?i)authorization|authentication|cookie|secret|passw|credential|assertion|[cx]srf|(token|signature)(-|$)|(api|access|auth|private|subscription|functions|license)-?key|(auth|jwt|otp|session(-?id)?)$|^sec-websocket-protocol$|^x-aether-'')'
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               backends:
                 description: Settings for connections to backends.
                 properties:
@@ -265,6 +302,112 @@ spec:
                   tls:
                     description: TLS settings for listeners that terminate TLS.
                     properties:
+                      clientCertificateHeaders:
+                        description: |-
+                          Request headers that describe the client's certificate to backends. They also apply with the Gateway's
+                          spec.tls.frontend. Every listener removes the values that clients send. Default none.
+                        items:
+                          description: ClientCertificateHeader sends one detail of
+                            the client's certificate to backends.
+                          properties:
+                            from:
+                              description: |-
+                                Result is SUCCESS, NONE or FAILED. Subject and Issuer are distinguished names as in RFC 2253.
+                                Certificate is URL-encoded PEM. Fingerprint is the SHA-256 hash in hexadecimal. DNSNames and URIs are
+                                subject alternative names, joined by commas.
+                              enum:
+                              - Result
+                              - Subject
+                              - Issuer
+                              - Certificate
+                              - Fingerprint
+                              - DNSNames
+                              - URIs
+                              type: string
+                            name:
+                              description: Name of the request header.
+                              maxLength: 64
+                              pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                              type: string
+                              x-kubernetes-validations:
+                              - message: the proxy manages this header itself; choose
+                                  another name or remove the setting
+                                rule: '!self.matches(''^(?i)(host|(proxy-)?connection|content-length|expect|keep-alive|te|trailer|transfer-encoding|upgrade|forwarded|trace(parent|state)|x-request-id|x-forwarded-(for|host|port|proto|client-cert)|x-(envoy|aether)-.*)$'')'
+                          required:
+                          - from
+                          - name
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      clientCertificates:
+                        description: |-
+                          Client certificate verification by hostname, on all ports. For its hostname, an entry replaces the
+                          Gateway's spec.tls.frontend. Default none.
+                        items:
+                          description: HostClientCertificates verifies the certificates
+                            of the clients of one hostname.
+                          properties:
+                            caCertificateRefs:
+                              description: Objects with the trusted CA certificates
+                                in the key ca.crt. If none is valid, the hostname
+                                is not served.
+                              items:
+                                description: CACertificateRef names an object that
+                                  holds CA certificates.
+                                properties:
+                                  kind:
+                                    description: Kind of the object.
+                                    enum:
+                                    - ConfigMap
+                                    - Secret
+                                    type: string
+                                  name:
+                                    description: Name of the object.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                  namespace:
+                                    description: |-
+                                      Namespace of the object. A namespace other than the Gateway's needs a ReferenceGrant for the Gateway.
+                                      Defaults to the namespace of the GatewayParameters.
+                                    maxLength: 63
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - kind
+                                - name
+                                type: object
+                              maxItems: 4
+                              minItems: 1
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            hostname:
+                              description: |-
+                                An exact hostname, or a wildcard such as *.example.com. It needs no listener of its own. The most
+                                specific entry applies.
+                              maxLength: 253
+                              pattern: ^(\*\.)?[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$
+                              type: string
+                            mode:
+                              description: |-
+                                Required admits only clients with a valid certificate, and redirects plain HTTP to HTTPS. Optional
+                                also admits clients without a certificate. Both reject an invalid certificate. Default Required.
+                              enum:
+                              - Required
+                              - Optional
+                              type: string
+                          required:
+                          - caCertificateRefs
+                          - hostname
+                          type: object
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - hostname
+                        x-kubernetes-list-type: map
                       minVersion:
                         description: Minimum TLS version that clients must use. Default
                           1.2.
@@ -279,6 +422,45 @@ spec:
                     format: int32
                     maximum: 100
                     minimum: 0
+                    type: integer
+                  trustedProxies:
+                    description: |-
+                      Trusts the forwarding headers of proxies with certain addresses, and of no other peer. A Gateway's
+                      value replaces that of its class as a whole.
+                    properties:
+                      addressHeader:
+                        description: |-
+                          Header in which the proxies send the client address, such as CF-Connecting-IP or X-Real-IP. It takes
+                          precedence over clients.trustedHops. Leave it unset to use X-Forwarded-For.
+                        maxLength: 64
+                        pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                        type: string
+                        x-kubernetes-validations:
+                        - message: the proxy manages this header itself; choose another
+                            name or remove the setting
+                          rule: '!self.matches(''^(?i)(host|(proxy-)?connection|content-length|expect|keep-alive|te|trailer|transfer-encoding|upgrade|forwarded|trace(parent|state)|x-request-id|x-forwarded-(for|host|port|proto|client-cert)|x-(envoy|aether)-.*)$'')'
+                      cidrs:
+                        description: |-
+                          Address ranges of the proxies. An empty list trusts no peer. The client address is the last entry of
+                          X-Forwarded-For outside these ranges, unless addressHeader or clients.trustedHops selects it.
+                        items:
+                          description: CIDR is a range of IPv4 or IPv6 addresses.
+                          format: cidr
+                          maxLength: 64
+                          type: string
+                        maxItems: 256
+                        type: array
+                        x-kubernetes-list-type: set
+                    required:
+                    - cidrs
+                    type: object
+                  udpIdleTimeoutSeconds:
+                    description: |-
+                      Seconds after which a UDP session without datagrams in either direction ends. A change ends the
+                      open sessions. Default 30.
+                    format: int32
+                    maximum: 604800
+                    minimum: 1
                     type: integer
                   upgrades:
                     description: |-
