@@ -11,6 +11,7 @@ import (
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
 	rbacconfigv3 "github.com/envoyproxy/go-control-plane/envoy/config/rbac/v3"
 	familyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/clusters/common/dns/v3"
@@ -112,6 +113,15 @@ func configureOnDemand(m *clusterv3.Cluster) error {
 	m.ClusterDiscoveryType = &clusterv3.Cluster_ClusterType{ClusterType: &clusterv3.Cluster_CustomClusterType{Name: "envoy.clusters.dynamic_forward_proxy", TypedConfig: config}}
 	m.EdsClusterConfig, m.LbPolicy = nil, clusterv3.Cluster_CLUSTER_PROVIDED
 	return err
+}
+
+// ranges encodes constant CIDRs as they are written.
+func ranges(cidrs []string) []*corev3.CidrRange {
+	var list []netip.Prefix
+	for _, cidr := range cidrs {
+		list = append(list, netip.MustParsePrefix(cidr).Masked())
+	}
+	return wire.Ranges(list)
 }
 
 func matcherRanges(cidrs []string) (list []*xdscorev3.CidrRange) {

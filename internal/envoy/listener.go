@@ -50,6 +50,7 @@ type Chain struct {
 	MinTLS13 bool // require TLS 1.3; otherwise the minimum is TLS 1.2
 	Clients  ClientCertificates
 	Groups   []CertificateGroup
+	Verified []hcm.VerifiedHost // the hosts whose requests need a connection with their own Clients
 }
 
 // CertificateGroup assigns certificates to some of a chain's server names. Envoy ignores the case of
@@ -57,7 +58,8 @@ type Chain struct {
 // the chain's first one. Each group therefore becomes a copy of the chain with its own certificates.
 type CertificateGroup struct {
 	SNI     []string
-	Secrets []string // the first covers every name in SNI, and is not the first of another group
+	Secrets []string           // the first covers every name in SNI, and is not the first of another group without Clients
+	Clients ClientCertificates // replaces the chain's, unless it is zero
 }
 
 // variants returns each chain, followed by a copy for each of its certificate groups.
@@ -66,8 +68,12 @@ func (l Listener) variants() []chainVariant {
 	for _, c := range l.Chains {
 		list = append(list, chainVariant{Chain: c})
 		for _, g := range c.Groups {
-			c.SNI, c.Secrets = g.SNI, g.Secrets
-			list = append(list, chainVariant{c, "|" + strings.Join(g.Secrets, ",")})
+			v := chainVariant{c, "|" + strings.Join(g.Secrets, ",")}
+			v.SNI, v.Secrets = g.SNI, g.Secrets
+			if g.Clients != (ClientCertificates{}) {
+				v.Clients, v.suffix = g.Clients, "|clients|"+g.SNI[0]
+			}
+			list = append(list, v)
 		}
 	}
 	return list
@@ -163,6 +169,11 @@ func (c Chain) check() error {
 	} else if c.Clients.Optional {
 		return invalid("trust", "CA certificates are required for optional client verification")
 	}
+	for _, h := range c.Verified {
+		if err := check.Host(h.Host); err != nil {
+			return within(fmt.Sprintf("GatewayParameters clients.tls.clientCertificates: hostname %q", h.Host), err)
+		}
+	}
 	if c.Port > math.MaxUint16 {
 		return invalid("port", "%d is not a valid port", c.Port)
 	}
@@ -211,7 +222,7 @@ func (l Listener) Resource() (*resource.Resource, error) {
 		tls = tls || len(c.Secrets) > 0
 	}
 	for _, c := range l.variants() {
-		for _, peers := range l.ProxyProtocol.peerGroups() {
+		for _, peers := range l.ProxyProtocol.httpPeerGroups(c.HTTP.Proxies) {
 			chain, err := c.encode(tls, peers)
 			if err != nil {
 				return nil, withOrigin(l.Origin, within("listener "+l.Name+": chain "+c.Name, err))
@@ -250,7 +261,7 @@ func (l Listener) addListenerFilters(m *listenerv3.Listener, tls bool) error {
 	return nil
 }
 
-func (c Chain) connectionManager() hcm.Config {
+func (c Chain) connectionManager(peers peerGroup) hcm.Config {
 	return hcm.Config{
 		Table:       c.Name,
 		PerHost:     c.PerHost,
@@ -260,20 +271,23 @@ func (c Chain) connectionManager() hcm.Config {
 		Port:        c.Port,
 		AltSvc:      c.AltSvc,
 		Settings:    c.HTTP,
+		Direct:      peers.direct,
+		Untrusted:   peers.untrusted,
+		Certificates: hcm.Certificates{
+			Plain: len(c.Secrets) == 0, Requested: c.Clients.Trust != "", Unverified: c.Clients.Optional, Host: c.Clients.Host, Hosts: c.Verified,
+		},
 	}
 }
 
 // encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
 // inspector, so a plaintext chain can match on the transport protocol.
 func (c chainVariant) encode(inspected bool, peers peerGroup) (*listenerv3.FilterChain, error) {
-	config := c.connectionManager()
-	config.Direct = peers.direct
-	http, err := config.Filter()
+	http, err := c.connectionManager(peers).Filter()
 	if err != nil {
 		return nil, err
 	}
 	m := &listenerv3.FilterChain{Name: c.Name + c.suffix + peers.suffix, Filters: []*listenerv3.Filter{http}}
-	match := &listenerv3.FilterChainMatch{DirectSourcePrefixRanges: peers.cidrs}
+	match := &listenerv3.FilterChainMatch{DirectSourcePrefixRanges: wire.Ranges(peers.cidrs), SourcePrefixRanges: wire.Ranges(peers.sources)}
 	switch {
 	case len(c.Secrets) > 0:
 		match.TransportProtocol, match.ServerNames = "tls", c.SNI

@@ -34,6 +34,9 @@ const (
 type ClientCertificates struct {
 	Trust    string // SDS name of the Trust used to verify clients
 	Optional bool   // also accept clients whose certificate is missing or invalid
+
+	Host         string // the [hcm.VerifiedHost] that has these settings; empty for those of a port
+	AllowMissing bool   // also accept clients without a certificate
 }
 
 // Route is one match of a route rule, with its filters and backends. See [route.Route].

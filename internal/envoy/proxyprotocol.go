@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 
-	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	proxyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/proxy_protocol/v3"
-	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/wire"
 )
@@ -49,27 +47,9 @@ func (p ProxyProtocol) peerGroups() []peerGroup {
 	if p.Mode == ProxyOff || len(p.Trusted) == 0 {
 		return []peerGroup{{}}
 	}
-	list := []peerGroup{{cidrs: ranges(p.Trusted)}}
+	list := []peerGroup{{cidrs: wire.Prefixes(p.Trusted)}}
 	if p.Mode == ProxyAccept {
 		list = append(list, peerGroup{suffix: "|direct", direct: true})
-	}
-	return list
-}
-
-// peerGroup is a set of peers that is served by its own copy of a filter chain.
-type peerGroup struct {
-	suffix string              // appended to the chain's name
-	cidrs  []*corev3.CidrRange // peer addresses; empty matches all remaining peers
-	direct bool                // use the peer's address as the client address, ignoring any PROXY header
-}
-
-func ranges(cidrs []string) []*corev3.CidrRange {
-	var list []*corev3.CidrRange
-	for _, cidr := range cidrs {
-		if p, err := netip.ParsePrefix(cidr); err == nil { // already validated
-			p = p.Masked()
-			list = append(list, &corev3.CidrRange{AddressPrefix: p.Addr().String(), PrefixLen: wrapperspb.UInt32(uint32(p.Bits()))})
-		}
 	}
 	return list
 }

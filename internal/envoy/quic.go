@@ -55,7 +55,9 @@ func (q QUICListener) Resource() (*resource.Resource, error) {
 	m.GetAddress().GetSocketAddress().Protocol = corev3.SocketAddress_UDP
 	var packer wire.Packer
 	for _, c := range l.variants() {
-		m.FilterChains = append(m.FilterChains, q.chain(&packer, c))
+		for _, peers := range l.ProxyProtocol.httpPeerGroups(c.HTTP.Proxies) {
+			m.FilterChains = append(m.FilterChains, q.chain(&packer, c, peers))
+		}
 	}
 	if err := packer.Err(); err != nil {
 		return nil, withOrigin(q.Origin, within("listener "+q.Name, err))
@@ -63,14 +65,14 @@ func (q QUICListener) Resource() (*resource.Resource, error) {
 	return encode(q.Name, m, q.Origin)
 }
 
-func (q QUICListener) chain(p *wire.Packer, c chainVariant) *listenerv3.FilterChain {
-	config := c.connectionManager()
+func (q QUICListener) chain(p *wire.Packer, c chainVariant, peers peerGroup) *listenerv3.FilterChain {
+	config := c.connectionManager(peers)
 	config.QUIC = true
 	http, err := config.Filter()
 	p.Check(err)
 	m := &listenerv3.FilterChain{
-		Name:             c.Name + c.suffix,
-		FilterChainMatch: &listenerv3.FilterChainMatch{ServerNames: c.SNI},
+		Name:             c.Name + c.suffix + peers.suffix,
+		FilterChainMatch: &listenerv3.FilterChainMatch{ServerNames: c.SNI, SourcePrefixRanges: wire.Ranges(peers.sources)},
 		TransportSocket: p.TransportSocket("envoy.transport_sockets.quic", &quicv3.QuicDownstreamTransport{
 			DownstreamTlsContext: c.tlsContext("h3"),
 			EnableEarlyData:      wrapperspb.Bool(false), // an attacker can replay early data

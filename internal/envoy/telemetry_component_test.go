@@ -17,6 +17,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/bootstrap"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/test/framework/collector"
 	"aether.io/aether/test/framework/wait"
 )
@@ -35,7 +36,9 @@ func telemetry(t *testing.T, r *rig, collector envoy.Collector, more ...model) (
 	})...)
 	r.serve(t, envoy.Listener{
 		Name: telemetryTable, Address: "127.0.0.1", Port: port,
-		Chains: []envoy.Chain{{Name: telemetryTable, Collector: true, Port: 80}},
+		Chains: []envoy.Chain{{Name: telemetryTable, Collector: true, Port: 80, HTTP: hcm.Settings{
+			Logged: hcm.LoggedHeaders{Request: []string{"referer", "x-absent"}, Response: []string{"date"}},
+		}}},
 	})
 	r.awaitListener(t, port)
 	return port
@@ -114,7 +117,7 @@ func TestExportedLogsAndSpansUseSemanticConventions(t *testing.T) {
 	port := telemetry(t, r, to, trust...)
 	r.runtime(t, layer(true, 100, 1))
 	const parent = "00-11111111111111111111111111111111-2222222222222222-01"
-	seen := sendRequest(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "User-Agent: test/1", "traceparent: "+parent).Seen
+	seen := sendRequest(t, port, "GET /a/b?secret=1 HTTP/1.1", "Host: a.example", "User-Agent: test/1", "Referer: /from?secret=1", "traceparent: "+parent).Seen
 	var logs []collector.Log
 	var spans []collector.Span
 	wait.Until(t, "a record and a span", func() bool {
@@ -124,6 +127,9 @@ func TestExportedLogsAndSpansUseSemanticConventions(t *testing.T) {
 		return fmt.Sprintf("%+v\n%+v\n%s", logs, spans, r.get("/stats?filter=aether-otel|open_?telemetry"))
 	}))
 
+	if a := logs[0].Attributes; a["http.request.header.referer"] != "/from" || a["http.request.header.x-absent"] != "-" || !strings.HasSuffix(a["http.response.header.date"], "GMT") {
+		t.Errorf("the record lacks the chosen headers: %v", a)
+	}
 	want := collector.Attributes{
 		"http.request.method": "GET", "http.response.status_code": "200", "http.request.body.size": "0",
 		"url.scheme": "http", "url.path": "/a/b", "server.address": "a.example", "server.port": "80",

@@ -27,6 +27,11 @@ func (c Chain) tlsContext(alpn ...string) *tlsv3.DownstreamTlsContext {
 	}
 	m := &tlsv3.DownstreamTlsContext{CommonTlsContext: common}
 	c.Clients.configure(m)
+	// A resumed session skips verification, so it can outlive its certificate and has no result to report.
+	if c.Clients.Host != "" || c.Clients.Trust != "" && len(c.HTTP.CertificateHeaders) > 0 {
+		m.DisableStatefulSessionResumption = true
+		m.SessionTicketKeysType = &tlsv3.DownstreamTlsContext_DisableStatelessSessionResumption{DisableStatelessSessionResumption: true}
+	}
 	return m
 }
 
@@ -48,7 +53,7 @@ func (c ClientCertificates) configure(m *tlsv3.DownstreamTlsContext) {
 		return
 	}
 	by := secret(c.Trust)
-	m.RequireClientCertificate = wrapperspb.Bool(!c.Optional)
+	m.RequireClientCertificate = wrapperspb.Bool(!c.Optional && !c.AllowMissing)
 	if !c.Optional {
 		m.CommonTlsContext.ValidationContextType = &tlsv3.CommonTlsContext_ValidationContextSdsSecretConfig{
 			ValidationContextSdsSecretConfig: by,

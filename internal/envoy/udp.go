@@ -28,10 +28,11 @@ import (
 // when its listener or cluster changes. The listener therefore has one constant cluster, and a route
 // changes only that cluster's [UDPEndpoints] (ADR 0059).
 type UDPListener struct {
-	Name        string // <ns>/<gateway>/<port>/udp; also names the cluster
-	Address     string // IP to bind
-	Port        uint32 // port to bind, including any port offset
-	MaxSessions uint32 // 0 selects the default
+	Name        string        // <ns>/<gateway>/<port>/udp; also names the cluster
+	Address     string        // IP to bind
+	Port        uint32        // port to bind, including any port offset
+	MaxSessions uint32        // 0 selects the default
+	IdleTimeout time.Duration // of a session; 0 selects the default
 	Telemetry   hcm.Stream
 	Origin      []object.Key
 }
@@ -83,7 +84,7 @@ func (l UDPListener) listener() (*listenerv3.Listener, error) {
 		RouteSpecifier: &udpv3.UdpProxyConfig_Matcher{Matcher: &matchv3.Matcher{OnNoMatch: &matchv3.Matcher_OnMatch{
 			OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension("route", &udpv3.Route{Cluster: l.Name})},
 		}}},
-		IdleTimeout: durationpb.New(udpIdleTimeout), UpstreamSocketConfig: socket, AccessLog: logs,
+		IdleTimeout: durationpb.New(cmp.Or(l.IdleTimeout, udpIdleTimeout)), UpstreamSocketConfig: socket, AccessLog: logs,
 	})
 	address := wire.SocketAddress(l.Address, l.Port)
 	address.GetSocketAddress().Protocol = corev3.SocketAddress_UDP

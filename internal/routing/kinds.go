@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backendtls"
 	"aether.io/aether/internal/routing/credential"
+	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/route"
 	"aether.io/aether/internal/routing/route/grpcroute"
@@ -93,8 +94,10 @@ func describeKinds() []object.Descriptor {
 	core, own := corev1.SchemeGroupVersion.WithResource, configv1.GroupVersion().WithResource
 	grant := describe[gatewayv1.ReferenceGrant](object.ReferenceGrant, object.GatewayResource("referencegrants"))
 	grant.OlderVersions = []string{"v1beta1"} // the only version before Gateway API v1.5
-	gateway := describe[gatewayv1.Gateway](object.Gateway, object.GatewayResource("gateways"))
-	gateway.Credentials = credential.OfGateway
+	parameters := describe[configv1.GatewayParameters](object.GatewayParameters, own("gatewayparameters"))
+	parameters.Credentials = gateway.ParameterCredentials
+	gateways := describe[gatewayv1.Gateway](object.Gateway, object.GatewayResource("gateways"))
+	gateways.Credentials = credential.OfGateway
 	listenerSet := describe[gatewayv1.ListenerSet](object.ListenerSet, object.GatewayResource("listenersets"))
 	listenerSet.Credentials = credential.OfListenerSet
 	listenerSet.Optional = true // added in Gateway API v1.5
@@ -104,7 +107,7 @@ func describeKinds() []object.Descriptor {
 	list := []object.Descriptor{
 		describe[corev1.Namespace](object.Namespace, core("namespaces")),
 		describe[gatewayv1.GatewayClass](object.GatewayClass, object.GatewayResource("gatewayclasses")),
-		describe[configv1.GatewayParameters](object.GatewayParameters, own("gatewayparameters")),
+		parameters,
 		describe[configv1.MeshConfig](object.MeshConfig, own("meshconfigs")),
 		access,
 		grant,
@@ -118,7 +121,7 @@ func describeKinds() []object.Descriptor {
 	list = append(list,
 		describe[corev1.Service](object.Service, core("services")),
 		describe[discoveryv1.EndpointSlice](object.EndpointSlice, discoveryv1.SchemeGroupVersion.WithResource("endpointslices")),
-		gateway,
+		gateways,
 		listenerSet,
 	)
 	for _, k := range RouteKinds() {

@@ -152,3 +152,20 @@ func TestGatewayOverQuotaCanMoveToDedicatedProxies(t *testing.T) {
 		}
 	}
 }
+
+func TestListenerQuotaCountsClientSettings(t *testing.T) {
+	for name, spec := range map[string]configv1.GatewayParametersSpec{
+		"trusted proxies":     {Clients: &configv1.ClientPolicy{TrustedProxies: &configv1.TrustedProxies{CIDRs: []configv1.CIDR{"10.0.0.0/8"}}}},
+		"a verified hostname": {Clients: &configv1.ClientPolicy{TLS: &configv1.ClientTLS{ClientCertificates: []configv1.HostClientCertificates{{Hostname: "a.example"}}}}},
+		"six logged headers":  {AccessLogs: &configv1.GatewayAccessLogs{RequestHeaders: []configv1.LoggedHeaderName{"a", "b", "c", "d", "e", "f"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := testConfig()
+			c.SharedListeners = 3
+			r, gw := newReplicaOf(t, c), gatewayOf(inRed("web"), "coxswain", "own", 10)
+			gw.Object.(*gatewayv1.Gateway).Spec.Listeners = listenersOn(100, 1, 1)
+			r.apply(classOf("coxswain"), parametersOf("red", "own", spec), gw)
+			requireListenersOverQuota(t, r, "sharedProxy.listenersPerNamespace", "red/web/l1")
+		})
+	}
+}

@@ -129,6 +129,7 @@ func (g *generator) object(k object.Key) object.Object {
 			Mode:        maybe(g, pick(g, configv1.GatewayModeShared, configv1.GatewayModeDedicated)),
 			RouteScopes: maybe(g, pick(g, configv1.RouteScopesAuto, configv1.RouteScopesSingle, configv1.RouteScopesPerHost)),
 			Clients:     maybe(g, g.clients()),
+			AccessLogs:  maybe(g, configv1.GatewayAccessLogs{RequestHeaders: []configv1.LoggedHeaderName{"Referer"}}),
 			Backends:    maybe(g, configv1.BackendPolicy{AllowExternalNames: maybe(g, g.IntN(4) > 0)}),
 		}}
 	case object.AuthPolicy:
@@ -150,13 +151,29 @@ func (g *generator) object(k object.Key) object.Object {
 func (g *generator) clients() configv1.ClientPolicy {
 	return configv1.ClientPolicy{
 		TrustedHops: maybe(g, int32(g.IntN(2))), ConnectionLimit: maybe(g, int32(g.IntN(3))),
-		TLS:   maybe(g, configv1.ClientTLS{MinVersion: maybe(g, pick(g, configv1.TLS12, configv1.TLS13))}),
-		HTTP3: maybe(g, configv1.HTTP3{Enabled: maybe(g, true)}),
+		TLS: maybe(g, configv1.ClientTLS{MinVersion: maybe(g, pick(g, configv1.TLS12, configv1.TLS13)), ClientCertificates: g.verifiedHosts()}),
+		TrustedProxies: maybe(g, configv1.TrustedProxies{
+			CIDRs: pick(g, nil, []configv1.CIDR{"10.1.0.0/16", "::/0"}), AddressHeader: pick[configv1.ClientHeaderName](g, "", "X-Real-IP"),
+		}),
+		UDPIdleTimeoutSeconds: maybe(g, int32(60)),
+		HTTP3:                 maybe(g, configv1.HTTP3{Enabled: maybe(g, true)}),
 		ProxyProtocol: maybe(g, configv1.ProxyProtocol{
 			Mode:         maybe(g, pick(g, configv1.ProxyProtocolOff, configv1.ProxyProtocolAccept, configv1.ProxyProtocolRequire)),
 			TrustedCIDRs: pick(g, nil, []configv1.CIDR{"10.0.0.0/8"}, []configv1.CIDR{"10.0.0.0/8", "fd00::/8"}),
 		}),
 	}
+}
+
+func (g *generator) verifiedHosts() (list []configv1.HostClientCertificates) {
+	for _, host := range []string{"x.example.com", "*.example.com", "example.net"} {
+		if g.IntN(2) == 0 {
+			ca := configv1.CACertificateRef{Kind: pick(g, "ConfigMap", "ConfigMap", "Secret"), Name: pick(g, "one", "two"), Namespace: pick(g, "", g.namespace())}
+			list = append(list, configv1.HostClientCertificates{
+				Hostname: host, Mode: maybe(g, configv1.ClientCertificateOptional), CACertificateRefs: []configv1.CACertificateRef{ca},
+			})
+		}
+	}
+	return list
 }
 
 // validation returns random client certificate settings.

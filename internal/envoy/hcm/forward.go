@@ -3,6 +3,7 @@ package hcm
 import (
 	"regexp"
 	"strconv"
+	"strings"
 
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -32,9 +33,9 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	// The removals come first, because some of them examine every header.
 	list := append([]*mutationv3.HeaderMutation{removePrefix(envoyHeaders)}, c.removeAliases()...)
 	action := ifAbsent
-	if c.TrustedHops == 0 {
+	if c.addressSource() == fromPeer {
 		action = add // the client's values are already removed
-		list = append(list, removeForwardingHeaders()...)
+		list = append(list, c.removeForwardingHeaders()...)
 	}
 	list = append(list, set(ScopeHeader, key, overwrite), set(PolicyHeader, "1", add), set("x-forwarded-host", authority, action))
 	if c.Port != 0 {
@@ -44,7 +45,9 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	if c.Direct {
 		peer = "%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%"
 	}
-	list = append(list, set("x-forwarded-for", peer, add))
+	list = append(list, set(forwardedFor, peer, add))
+	list = append(list, c.prepareClientAddress()...)
+	list = append(list, c.setCertificateHeaders()...)
 	if c.Collector {
 		list = append(list, hideTrace()...)
 	}
@@ -53,15 +56,6 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 		Name:        "envoy.http.early_header_mutation.header_mutation",
 		TypedConfig: config,
 	}, err
-}
-
-// forwardedHops returns the position of the client address in X-Forwarded-For, counted from the end, where the
-// appended peer is 1. It returns 0 if that is the connection's remote address, which Envoy need not parse again.
-func (c Config) forwardedHops() uint32 {
-	if c.TrustedHops == 0 && !c.Direct {
-		return 0
-	}
-	return c.TrustedHops + 1
 }
 
 // envoyHeaders is the prefix of headers that would let a client control this Envoy or an upstream one.
@@ -81,12 +75,33 @@ func (s Settings) removeAliases() []*mutationv3.HeaderMutation {
 	if s.Underscores != AllowUnderscores {
 		return nil
 	}
-	return []*mutationv3.HeaderMutation{removeMatching(wire.String(aliases.String(), true))}
+	list := []*mutationv3.HeaderMutation{removeMatching(wire.String(aliases.String(), true))}
+	for i, name := 0, s.Proxies.Header; i < len(name); i++ {
+		if name[i] == '-' { // as the first underscore
+			list = append(list, removeMatching(wire.String(name[:i]+"_"+spellings(name[i+1:]), true)))
+		}
+	}
+	return list
+}
+
+// spellings returns a regex for a header name in which underscores may replace hyphens.
+func spellings(name string) string { return strings.ReplaceAll(name, "-", "[-_]") }
+
+// removeSpellings removes a header, and the names that a backend may mistake for it.
+func (s Settings) removeSpellings(name string) *mutationv3.HeaderMutation {
+	if s.Underscores != AllowUnderscores {
+		return remove(name)
+	}
+	return removeMatching(wire.String(spellings(name), true))
 }
 
 // removeForwardingHeaders returns mutations that remove forwarding headers, which a client could spoof.
-func removeForwardingHeaders() []*mutationv3.HeaderMutation {
-	return []*mutationv3.HeaderMutation{removePrefix(forwardedHeaders), remove("forwarded"), remove("x-real-ip")}
+func (s Settings) removeForwardingHeaders() []*mutationv3.HeaderMutation {
+	list := []*mutationv3.HeaderMutation{removePrefix(forwardedHeaders), remove("forwarded"), remove("x-real-ip")}
+	if s.Proxies.Header != "" {
+		list = append(list, remove(s.Proxies.Header))
+	}
+	return list
 }
 
 func remove(name string) *mutationv3.HeaderMutation {

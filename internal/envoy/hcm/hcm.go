@@ -4,6 +4,7 @@
 package hcm
 
 import (
+	"cmp"
 	"fmt"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -50,8 +51,11 @@ type Config struct {
 	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
 	Port        uint32 // port that clients connect to; 0 if unknown
 	Direct      bool   // use the peer's address as the client address, ignoring any PROXY header
+	Untrusted   bool   // the peer is not one of Settings.Proxies
 	QUIC        bool   // serve HTTP/3 instead of HTTP/1 and HTTP/2
 	AltSvc      bool   // advertise HTTP/3
+
+	Certificates Certificates
 	Settings
 }
 
@@ -59,7 +63,7 @@ type Config struct {
 func (c Config) Filter() (*listenerv3.Filter, error) {
 	manager, err := c.connectionManager()
 	if err == nil {
-		err = c.configureHTTP3(manager)
+		err = cmp.Or(c.configureClientAddress(manager), c.configureHTTP3(manager))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("connection manager of %s: %w", c.Table, err)
@@ -105,7 +109,6 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 
 		UseRemoteAddress:             wrapperspb.Bool(true),
 		SkipXffAppend:                true, // earlyMutation already appended the peer
-		XffNumTrustedHops:            c.forwardedHops(),
 		InternalAddressConfig:        noInternalAddresses(),
 		NormalizePath:                wrapperspb.Bool(true),
 		MergeSlashes:                 false,
@@ -141,6 +144,9 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	var filters []*hcmv3.HttpFilter
 	use := func(name string, m wire.Message) { filters = append(filters, httpFilter(&p, name, m)) }
 	use(guardFilter, guard(&p))
+	if hosts := c.Certificates.hostGuard(&p); hosts != nil {
+		use(hostFilter, hosts)
+	}
 	if c.PerHost {
 		use(FallbackFilter, &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)})
 	}

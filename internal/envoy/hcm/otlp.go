@@ -24,6 +24,8 @@ const (
 // otlpLog returns a logger that exports to the collector. Records that cannot be sent are dropped and
 // counted.
 func (t telemetry) otlpLog(p *wire.Packer) *otelv3.OpenTelemetryAccessLogConfig {
+	attributes := maps.Clone(t.attributes)
+	maps.Copy(attributes, t.headers)
 	return &otelv3.OpenTelemetryAccessLogConfig{
 		GrpcService:          collector(),
 		LogName:              t.logName,
@@ -34,7 +36,7 @@ func (t telemetry) otlpLog(p *wire.Packer) *otelv3.OpenTelemetryAccessLogConfig 
 		ResourceAttributes:   keyValues(map[string]string{"service.name": t.service}),
 		ResourceDetectors:    t.detectors(p),
 		Body:                 text(t.logBody),
-		Attributes:           keyValues(t.attributes),
+		Attributes:           keyValues(attributes),
 	}
 }
 

@@ -1,6 +1,8 @@
 package hcm
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -18,6 +20,20 @@ type Settings struct {
 	IdleTimeout       time.Duration    // for connections without streams; may be wire.Never
 	StreamIdleTimeout time.Duration    // for streams without activity, including tunnels; may be wire.Never
 	Windows           wire.Windows
+
+	Proxies            TrustedProxies
+	CertificateHeaders []CertificateHeader
+	Logged             LoggedHeaders
+}
+
+// Validate returns an error if the settings are unsafe, or if Envoy would reject them.
+func (s Settings) Validate() error {
+	for _, h := range s.CertificateHeaders {
+		if err := h.check(); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(s.checkUpgrades(), s.Proxies.check(), checkHeaderNames("accessLogs", slices.Concat(s.Logged.Request, s.Logged.Response)...))
 }
 
 // Underscores selects what happens to request headers with an underscore in the name. Many backends

@@ -24,6 +24,7 @@ type telemetry struct {
 
 	fields     map[string]string     // format strings of the file log
 	attributes map[string]string     // format strings of log records and spans
+	headers    map[string]string     // format strings of log records only
 	podTags    []*statsv3.Config_Tag // none disables per-pod metrics
 	live       liveTags
 
@@ -48,6 +49,7 @@ func (c Config) gatewayTelemetry(tcp bool) telemetry {
 		),
 	}
 	t.addCommon()
+	t.addHeaders(c.Logged)
 	t.add("table", "aether.table", c.Table)
 	t.add("client_address", "client.address", "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%")
 	t.add("tls_version", "tls.protocol.version", "%DOWNSTREAM_TLS_VERSION%")

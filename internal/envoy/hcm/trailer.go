@@ -15,8 +15,9 @@ func Framing() []string {
 // Some backends merge trailers into headers, which would let a client override headers that the proxy
 // set or removed. Other trailers are forwarded.
 func (c Config) trailers() *headermutationv3.HeaderMutation {
-	list := append(removeForwardingHeaders(), removePrefix(envoyHeaders), remove(ScopeHeader), remove("host"))
+	list := append(c.removeForwardingHeaders(), removePrefix(envoyHeaders), remove(ScopeHeader), remove("host"))
 	list = append(list, c.removeAliases()...)
+	list = append(list, c.removeCertificateHeaders()...)
 	for _, name := range Framing() {
 		list = append(list, remove(name))
 	}

@@ -32,6 +32,9 @@ func (c Config) Unmatchable(name, value string, isRegex bool) string {
 // removal returns the reason why a header never reaches routing, whatever its value, or "".
 func (c Config) removal(name string) string {
 	const always = "the proxy always removes it before routing"
+	if name == ClientAddressHeader && c.addressSource() == fromRanges {
+		return "the proxy does not set it for the requests of GatewayParameters clients.trustedProxies"
+	}
 	switch name {
 	case "x-forwarded-for", "x-forwarded-host", "x-forwarded-port", "x-forwarded-proto", ClientAddressHeader:
 		return "" // the proxy sets them before routing
@@ -46,8 +49,10 @@ func (c Config) removal(name string) string {
 		return "headers with an underscore are dropped" + allow
 	case underscore && c.Underscores == RejectUnderscores:
 		return "requests with an underscore in a header name are rejected" + allow
-	case c.TrustedHops == 0 && (strings.HasPrefix(name, forwardedHeaders) || name == "forwarded" || name == "x-real-ip"):
-		return "forwarding headers are removed while GatewayParameters clients.trustedHops is 0"
+	case slices.ContainsFunc(c.CertificateHeaders, func(h CertificateHeader) bool { return h.Name == name }):
+		return "" // the proxy sets it before routing
+	case c.Distrust() != "" && (name == c.Proxies.Header || strings.HasPrefix(name, forwardedHeaders) || name == "forwarded" || name == "x-real-ip"):
+		return "forwarding headers are removed " + c.Distrust()
 	case c.Collector && name == traceState:
 		return "trace context is hidden from routing while a telemetry collector is configured"
 	}

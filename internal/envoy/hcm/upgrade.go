@@ -23,9 +23,9 @@ func (s Settings) upgrades() []string {
 	return slices.Compact(list)
 }
 
-// Validate rejects upgrades that would let clients bypass routes. After an upgrade to HTTP or TLS, the
+// checkUpgrades rejects upgrades that would let clients bypass routes. After an upgrade to HTTP or TLS, the
 // backend would serve requests that the proxy never saw. The CONNECT types make Envoy a forward proxy.
-func (s Settings) Validate() error {
+func (s Settings) checkUpgrades() error {
 	for _, protocol := range s.upgrades() {
 		switch name, _, _ := strings.Cut(protocol, "/"); name {
 		case "h2", "h2c", "http", "tls", "connect", "connect-udp":

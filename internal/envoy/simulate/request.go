@@ -41,12 +41,15 @@ type Received struct {
 func Receive(c hcm.Config, in Request) Received {
 	out := Received{Request: in, Removed: map[string]string{}}
 	out.Path, out.Headers = route.RequestPath(in.Path), nil
+	c.Untrusted = c.Proxies.Excludes(in.Client)
 	for _, h := range in.Headers {
 		switch why := c.Unmatchable(h.Name, h.Value, false); {
 		case c.Underscores == hcm.RejectUnderscores && strings.Contains(h.Name, "_"):
 			out.Rejected = "header " + h.Name + ": " + why
 		case why != "":
 			out.Removed[h.Name] = why
+		case slices.ContainsFunc(c.CertificateHeaders, func(o hcm.CertificateHeader) bool { return o.Name == strings.ReplaceAll(h.Name, "_", "-") }):
+			out.Removed[h.Name] = "only the proxy sets it, from the client's certificate"
 		default:
 			out.add(h)
 		}
@@ -57,12 +60,17 @@ func Receive(c hcm.Config, in Request) Received {
 		{Name: "x-forwarded-port", Value: strconv.FormatUint(uint64(c.Port), 10)},
 		{Name: "x-forwarded-proto", Value: in.scheme()},
 	} {
-		if c.TrustedHops == 0 && len(out.Values(h.Name)) > 0 {
-			out.Removed[h.Name] = "the proxy replaces it while GatewayParameters clients.trustedHops is 0"
+		if c.Distrust() != "" && len(out.Values(h.Name)) > 0 {
+			out.Removed[h.Name] = "the proxy replaces it " + c.Distrust()
 			out.Headers = slices.DeleteFunc(out.Headers, func(o Header) bool { return o.Name == h.Name })
 		}
 		if h.Name == "x-forwarded-for" || len(out.Values(h.Name)) == 0 {
 			out.add(h)
+		}
+	}
+	for i, h := range out.Headers {
+		if h.Name == "x-forwarded-for" {
+			out.Headers[i].Value = c.ForwardedFor(h.Value)
 		}
 	}
 	return out

@@ -160,6 +160,13 @@ filter_chains:
               header:
                 key: x-forwarded-for
                 value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
+          - append:
+              append_action: OVERWRITE_IF_EXISTS_OR_ADD
+              header:
+                key: x-forwarded-for
+                value: '%CEL((request.headers[''x-forwarded-for''].matches(r''(?:(?:\.\d+:\d|\[|\w:\d{5})\C*){1}'')
+                  ? re.extract(request.headers[''x-forwarded-for''], r''^(?:(\C*)(?:(\.\d+):\d+|\[([\w:.]+)\](?::\d+)?|(\w):\d{5}))?(\C*)$'',
+                  r''\1\2\3\4\5'') : ''''))%'
       http_filters:
       - name: aether.guard
         typed_config:

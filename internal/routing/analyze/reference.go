@@ -11,6 +11,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/gateway"
 )
 
 const meshConfigName = configv1.MeshConfigName
@@ -42,6 +43,7 @@ func (a *analysis) references() []reference {
 			w.class(o)
 		case *gatewayv1.Gateway:
 			w.gateway(o)
+			w.clientCAs(a.objects)
 		case *gatewayv1.ListenerSet:
 			w.set(o)
 		default:
@@ -115,6 +117,26 @@ func (w *walk) gateway(o *gatewayv1.Gateway) {
 		w.authorities("spec.tls.frontend.default", f.Default.Validation)
 		for i := range f.PerPort {
 			w.authorities(fmt.Sprintf("spec.tls.frontend.perPort[%d].tls", i), f.PerPort[i].TLS.Validation)
+		}
+	}
+}
+
+// clientCAs adds the CAs in the parameters of a walked Gateway and of its class. They count as references of the
+// Gateway, because ReferenceGrants must name it.
+func (w *walk) clientCAs(objects map[object.Key]object.Object) {
+	for _, r := range w.found {
+		parameters := objects[r.To]
+		if class, is := parameters.(*gatewayv1.GatewayClass); is {
+			var of walk
+			if of.class(class); len(of.found) > 0 {
+				parameters = objects[of.found[0].To]
+			}
+		}
+		if _, is := parameters.(*configv1.GatewayParameters); !is {
+			continue
+		}
+		for _, ca := range slices.Compact(slices.SortedFunc(slices.Values(gateway.ParameterCredentials(parameters)), object.Key.Compare)) {
+			w.to(r.Path, "", string(ca.Kind), ca.Namespace, ca.Name)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package credential
 
 import (
 	"slices"
-	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -10,71 +9,100 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 )
 
-// Clients holds the client certificate validation of a port. The zero value requests no certificate.
+// ClientsKey identifies the client certificate validation of a port, or of a verified hostname on it.
+type ClientsKey struct {
+	Port key.Port
+	Host string // empty for the port
+}
+
+// Validation holds the settings for a [ClientsKey]. At most one field is set.
+type Validation struct {
+	Port *gatewayv1.FrontendTLSValidation
+	Host gateway.VerifiedHost
+}
+
+// Clients is a resolved client certificate validation. The zero value requests no certificate.
 type Clients struct {
-	Enabled  bool
-	Optional bool               // accept clients without a valid certificate
-	Trust    *resource.Resource // CA bundle; if nil, the HTTPS listeners are rejected
-	Name     string             // resource name of Trust
+	envoy.ClientCertificates
+	Bundle   *resource.Resource // nil if Rejected is set
 	Refs     condition.Problem  // the invalid references, with the reason of the first
 	Rejected condition.Problem  // set if no reference is valid
 }
 
-// computeClients builds a port's CA bundle. Skipping invalid references is safe, because it can only
+// computeClients builds a CA bundle. Skipping invalid references is safe, because it can only
 // reject more clients.
-func (m *Credentials) computeClients(c *incremental.Node, k key.Port) Clients {
-	v := m.validation(c, k)
-	if v == nil {
-		return Clients{}
+func (m *Credentials) computeClients(c *incremental.Node, k ClientsKey) Clients {
+	switch v := m.validation(c, k); {
+	case v.Port != nil:
+		return m.portClients(c, k.Port, v.Port)
+	case v.Host.Host != "":
+		return m.hostClients(c, k.Port, v.Host)
 	}
-	out := Clients{Enabled: true, Optional: v.Mode == gatewayv1.AllowInsecureFallback, Name: k.String() + "/clients"}
-	model := envoy.Trust{Name: out.Name, Origin: []object.Key{k.Gateway.Object(object.Gateway)}}
-	var bad []string
+	return Clients{}
+}
+
+func (m *Credentials) portClients(c *incremental.Node, k key.Port, v *gatewayv1.FrontendTLSValidation) Clients {
+	model := envoy.Trust{Name: k.String() + "/clients"}
+	out := Clients{ClientCertificates: envoy.ClientCertificates{Trust: model.Name, Optional: v.Mode == gatewayv1.AllowInsecureFallback}}
 	for i, ref := range v.CACertificateRefs {
 		n := key.Resolve(k.Gateway.Namespace, ref.Namespace, ref.Name)
-		pem, why := m.resolveCARef(c, k.Gateway.Namespace, n, &ref)
-		if !why.IsZero() {
-			bad = append(bad, why.Message)
-			if out.Refs.IsZero() {
-				out.Refs = why.At("validation.caCertificateRefs[%d]", i)
-			}
+		why := condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateKind, "caCertificateRef %s: %s of group %q is not supported; use a ConfigMap", n, ref.Kind, ref.Group)
+		if ref.Group == "" && ref.Kind == "ConfigMap" {
+			why = m.addCA(c, &model, k.Gateway, n.Object(object.ConfigMap))
 		}
-		if pem == nil {
-			continue
-		}
-		model.CACerts = append(model.CACerts, pem...)
-		model.Origin = append(model.Origin, n.Object(object.ConfigMap))
+		out.Refs = out.Refs.And(why.At("validation.caCertificateRefs[%d]", i))
 	}
-	out.Refs.Message = strings.Join(bad, "; ")
-	slices.SortFunc(model.Origin, object.Key.Compare)
-	model.Origin = slices.Compact(model.Origin)
-	var err error
-	if len(model.CACerts) > 0 {
-		out.Trust, err = model.Resource()
-	}
-	if err != nil || out.Trust == nil {
-		out.Trust, out.Rejected = nil, condition.Problemf(gatewayv1.ListenerReasonNoValidCACertificate, "no caCertificateRef is valid, so client certificates cannot be verified").At("validation.caCertificateRefs")
+	if out.Bundle = encodeBundle(model, k.Gateway); out.Bundle == nil {
+		out.Rejected = condition.Problemf(gatewayv1.ListenerReasonNoValidCACertificate, "no caCertificateRef is valid, so client certificates cannot be verified").At("validation.caCertificateRefs")
 	}
 	return out
 }
 
-// resolveCARef resolves one caCertificateRef. It returns both certificates and a problem if a last
-// known good version is in effect.
-func (m *Credentials) resolveCARef(c *incremental.Node, from string, n key.Name, ref *gatewayv1.ObjectReference) ([]byte, condition.Problem) {
-	switch {
-	case ref.Group != "" || ref.Kind != "ConfigMap":
-		return nil, condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateKind, "caCertificateRef %s: %s of group %q is not supported; use a ConfigMap", n, ref.Kind, ref.Group)
-	case !m.entries.Granted(c, object.Gateway, from, object.ConfigMap, n):
-		return nil, condition.Problemf(gatewayv1.ListenerReasonRefNotPermitted, "caCertificateRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
+func (m *Credentials) hostClients(c *incremental.Node, k key.Port, h gateway.VerifiedHost) Clients {
+	model := envoy.Trust{Name: k.String() + "/clients/" + h.Host}
+	out := Clients{ClientCertificates: envoy.ClientCertificates{Trust: model.Name, Host: h.Host, AllowMissing: h.Optional}}
+	for _, ca := range h.CAs {
+		out.Refs = out.Refs.And(m.addCA(c, &model, k.Gateway, ca))
 	}
-	b := m.bundle.Get(c, n.Object(object.ConfigMap))
-	var why condition.Problem
+	if !out.Refs.IsZero() {
+		out.Refs.Message = "GatewayParameters clients.tls.clientCertificates: hostname " + h.Host + ": " + out.Refs.Message
+	}
+	if out.Bundle = encodeBundle(model, k.Gateway); out.Bundle == nil {
+		out.Rejected = condition.Problemf(gatewayv1.ListenerReasonNoValidCACertificate, "%s is not served, because none of its caCertificateRefs in the GatewayParameters is valid", h.Host)
+	}
+	return out
+}
+
+// addCA adds the certificates of one caCertificateRef to a bundle. If a last known good version is in effect, it
+// adds that and also returns a problem.
+func (m *Credentials) addCA(c *incremental.Node, to *envoy.Trust, gw key.Name, ca object.Key) condition.Problem {
+	n := key.Name{Namespace: ca.Namespace, Name: ca.Name}
+	if !m.entries.Granted(c, object.Gateway, gw.Namespace, ca.Kind, n) {
+		return condition.Problemf(gatewayv1.ListenerReasonRefNotPermitted, "caCertificateRef %s: no ReferenceGrant in namespace %s allows it", n, n.Namespace)
+	}
+	b := m.bundle.Get(c, ca)
+	if b.CACerts != nil {
+		to.CACerts, to.Origin = append(to.CACerts, b.CACerts...), append(to.Origin, ca)
+	}
 	if b.Problem != "" {
-		why = condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateRef, "caCertificateRef: ConfigMap %s: %s", n, b.Problem)
+		return condition.Problemf(gatewayv1.ListenerReasonInvalidCACertificateRef, "caCertificateRef: %s %s: %s", ca.Kind, n, b.Problem)
 	}
-	return b.CACerts, why
+	return condition.Problem{}
+}
+
+// encodeBundle returns nil unless the bundle has valid certificates.
+func encodeBundle(model envoy.Trust, gw key.Name) *resource.Resource {
+	model.Origin = append(model.Origin, gw.Object(object.Gateway))
+	slices.SortFunc(model.Origin, object.Key.Compare)
+	model.Origin = slices.Compact(model.Origin)
+	r, err := model.Resource()
+	if err != nil || len(model.CACerts) == 0 {
+		return nil
+	}
+	return r
 }

@@ -4,7 +4,6 @@ package credential
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/certs"
@@ -16,17 +15,17 @@ import (
 // Credentials holds the collections of TLS material.
 type Credentials struct {
 	entries    *store.Entries
-	validation func(*incremental.Node, key.Port) *gatewayv1.FrontendTLSValidation
+	validation func(*incremental.Node, ClientsKey) Validation
 
 	secret   *incremental.Collection[key.Name, certs.Certificate]
 	bundle   *incremental.Collection[object.Key, certs.Bundle]
-	clients  *incremental.Collection[key.Port, Clients]
+	clients  *incremental.Collection[ClientsKey, Clients]
 	identity *incremental.Collection[key.Name, Identity]
 }
 
-// New adds the TLS collections to a graph. validation returns a port's client certificate settings, or
-// nil. It may read only earlier collections.
-func New(s *incremental.Graph, entries *store.Entries, validation func(*incremental.Node, key.Port) *gatewayv1.FrontendTLSValidation) *Credentials {
+// New adds the TLS collections to a graph. validation returns client certificate settings.
+// It may read only earlier collections.
+func New(s *incremental.Graph, entries *store.Entries, validation func(*incremental.Node, ClientsKey) Validation) *Credentials {
 	m := &Credentials{entries: entries, validation: validation}
 	m.secret = incremental.NewCollection(s, m.computeSecret)
 	m.bundle = incremental.NewCollection(s, m.computeBundle)
@@ -45,8 +44,8 @@ func (m *Credentials) Bundle(c *incremental.Node, k object.Key) certs.Bundle {
 	return m.bundle.Get(c, k)
 }
 
-// Clients returns the client certificate validation of a port.
-func (m *Credentials) Clients(c *incremental.Node, k key.Port) Clients { return m.clients.Get(c, k) }
+// Clients returns the client certificate validation of a port or hostname.
+func (m *Credentials) Clients(c *incremental.Node, k ClientsKey) Clients { return m.clients.Get(c, k) }
 
 // Identity returns the client certificate that a Gateway presents to backends.
 func (m *Credentials) Identity(c *incremental.Node, n key.Name) Identity { return m.identity.Get(c, n) }

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"strings"
 	"time"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -11,24 +12,28 @@ import (
 
 // Clients holds a Gateway's settings for downstream connections.
 type Clients struct {
-	TrustedHops   uint32
-	ProxyProtocol envoy.ProxyProtocol
-	Connections   uint32 // maximum concurrent connections per listener; zero means no limit
-	MinTLS13      bool
-	HTTP3         bool // requested; see [Gateway.HTTP3Ports]
-	Keepalive     wire.Keepalive
-	HTTP          hcm.Settings
+	TrustedHops    uint32
+	ProxyProtocol  envoy.ProxyProtocol
+	Connections    uint32 // maximum concurrent connections per listener; zero means no limit
+	MinTLS13       bool
+	HTTP3          bool // requested; see [Gateway.HTTP3Ports]
+	Keepalive      wire.Keepalive
+	HTTP           hcm.Settings
+	Verified       VerifiedHosts
+	UDPIdleTimeout time.Duration
 }
 
 // readClients converts an effective client policy.
 func readClients(p *configv1.ClientPolicy) Clients {
 	out := Clients{
-		TrustedHops: uint32(max(*p.TrustedHops, 0)),
-		Connections: uint32(max(*p.ConnectionLimit, 0)),
-		MinTLS13:    *p.TLS.MinVersion == configv1.TLS13,
-		HTTP3:       *p.HTTP3.Enabled,
-		Keepalive:   readKeepalive(p.TCPKeepalive),
-		HTTP:        readHTTP(p),
+		TrustedHops:    uint32(max(*p.TrustedHops, 0)),
+		Connections:    uint32(max(*p.ConnectionLimit, 0)),
+		MinTLS13:       *p.TLS.MinVersion == configv1.TLS13,
+		HTTP3:          *p.HTTP3.Enabled,
+		Keepalive:      readKeepalive(p.TCPKeepalive),
+		HTTP:           readHTTP(p),
+		Verified:       readVerifiedHosts(p.TLS.ClientCertificates),
+		UDPIdleTimeout: time.Duration(max(*p.UDPIdleTimeoutSeconds, 0)) * time.Second,
 	}
 	switch *p.ProxyProtocol.Mode {
 	case configv1.ProxyProtocolAccept:
@@ -44,6 +49,20 @@ func readClients(p *configv1.ClientPolicy) Clients {
 	return out
 }
 
+func readLogged(p *configv1.GatewayAccessLogs) hcm.LoggedHeaders {
+	if p == nil {
+		return hcm.LoggedHeaders{}
+	}
+	return hcm.LoggedHeaders{Request: lowerCase(p.RequestHeaders), Response: lowerCase(p.ResponseHeaders)}
+}
+
+func lowerCase[T ~string](values []T) (list []string) {
+	for _, v := range values {
+		list = append(list, strings.ToLower(string(v)))
+	}
+	return list
+}
+
 func readHTTP(p *configv1.ClientPolicy) hcm.Settings {
 	timeout := func(seconds int32) time.Duration {
 		if seconds == 0 {
@@ -57,6 +76,12 @@ func readHTTP(p *configv1.ClientPolicy) hcm.Settings {
 		IdleTimeout:       timeout(*p.IdleTimeoutSeconds),
 		StreamIdleTimeout: timeout(*p.StreamIdleTimeoutSeconds),
 		Windows:           readWindows(p.HTTP2),
+	}
+	if t := p.TrustedProxies; t != nil {
+		out.Proxies = hcm.TrustedProxies{Restricted: true, CIDRs: lowerCase(t.CIDRs), Header: strings.ToLower(string(t.AddressHeader))}
+	}
+	for _, h := range p.TLS.ClientCertificateHeaders {
+		out.CertificateHeaders = append(out.CertificateHeaders, hcm.CertificateHeader{Name: strings.ToLower(string(h.Name)), Detail: string(h.From)})
 	}
 	switch *p.HeadersWithUnderscores {
 	case configv1.UnderscoresDrop:

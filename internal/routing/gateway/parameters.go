@@ -17,7 +17,7 @@ type Parameters struct {
 
 // ReadParameters returns the parameters in o.
 func ReadParameters(o *configv1.GatewayParameters) Parameters {
-	return Parameters{spec: o.Spec, drains: o.Spec.DrainSeconds != nil}
+	return Parameters{spec: qualified(o), drains: o.Spec.DrainSeconds != nil}
 }
 
 // Or fills unset fields from the class's parameters, then from the defaults.
@@ -37,7 +37,9 @@ func (p Parameters) Dedicated() bool {
 // encode returns, as JSON, the parameters needed to keep serving a Gateway on its existing
 // infrastructure.
 func (p Parameters) encode() string {
-	text, err := json.Marshal(configv1.GatewayParametersSpec{Mode: p.spec.Mode, RouteScopes: p.spec.RouteScopes, Clients: p.spec.Clients, Backends: p.spec.Backends})
+	text, err := json.Marshal(configv1.GatewayParametersSpec{
+		Mode: p.spec.Mode, RouteScopes: p.spec.RouteScopes, Clients: p.spec.Clients, Backends: p.spec.Backends, AccessLogs: p.spec.AccessLogs,
+	})
 	if err != nil { // not expected: every field can be encoded
 		return ""
 	}
@@ -84,6 +86,7 @@ func (p Parameters) set(g *Gateway) (dedicated bool) {
 	e := configv1.EffectiveGatewayParameters(nil, &p.spec)
 	g.RouteScopes = *e.RouteScopes
 	g.Clients = readClients(e.Clients)
+	g.Clients.HTTP.Logged = readLogged(e.AccessLogs)
 	g.Backends = readBackends(e)
 	g.RetryBuffer = uint64(*e.Backends.RetryBufferKiB) << 10
 	return *e.Mode == configv1.GatewayModeDedicated

@@ -30,3 +30,25 @@ func (g Gateway) WithoutListeners(denied map[int]condition.Problem) Gateway {
 	g.Infrastructure.Ports, g.Infrastructure.UDPPorts = g.exposed()
 	return g
 }
+
+// ChainCopies returns how often the parameters repeat a listener's filter chain, with its TLS contexts.
+func (g Gateway) ChainCopies(s Section) int {
+	n := 1 + len(g.HostsWithin(s))
+	if !s.Layer4() && len(g.Clients.HTTP.Proxies.CIDRs) > 0 {
+		n *= 2
+	}
+	if s.Secure && g.Clients.HTTP3 {
+		n *= 2
+	}
+	return n
+}
+
+// ChainWeight estimates the Envoy memory of one copy, in plain filter chains. Such a chain takes about 124 KiB,
+// a logged header 22 KiB, and a trusted range 0.7 KiB.
+func (g Gateway) ChainWeight(s Section) int {
+	if s.Layer4() {
+		return 1
+	}
+	http := g.Clients.HTTP
+	return 1 + (len(http.Logged.Request)+len(http.Logged.Response))/6 + len(http.Proxies.CIDRs)/128
+}

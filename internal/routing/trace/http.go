@@ -26,6 +26,9 @@ func (a *attempt) traceHTTP() error {
 		a.respond(400, received.Rejected)
 		return nil
 	}
+	if a.refuseUnverified(received) {
+		return nil
+	}
 	if l == nil {
 		a.respond(404, fmt.Sprintf("no listener on port %d serves the host %s", r.port, r.host))
 		return nil

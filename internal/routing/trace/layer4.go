@@ -13,6 +13,10 @@ import (
 // traceLayer4 follows a connection or UDP session that a TLS, TCP or UDP listener has accepted.
 func (a *attempt) traceLayer4() {
 	a.tried = map[matchID]bool{}
+	if why := a.view.Clients(a.listener.Table.Port, a.Request.ServerName).Rejected; a.listener.Terminates() && !why.IsZero() {
+		a.Outcomes = []Outcome{{Percent: 100, Closed: true, Message: why.Message}}
+		return
+	}
 	forward, found := a.view.Forward(a.listener.Table, a.Request.ServerName)
 	if !found {
 		message := fmt.Sprintf("listener %s has no route", a.listener.Name)

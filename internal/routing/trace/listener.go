@@ -79,9 +79,7 @@ func (a *attempt) useListener(l *translate.ListenerView) {
 	if l.Passthrough {
 		a.note("the listener passes TLS through to the backend")
 	}
-	if l.ClientCertificates {
-		a.note("the listener requires a client certificate")
-	}
+	a.noteClientCertificates()
 	if a.gateway.ProxyProtocol == envoy.ProxyRequire && !l.Table.UDP {
 		a.note("the listener requires a PROXY protocol header")
 	}

@@ -11,9 +11,12 @@ import (
 // selectCertificates maps the server names of an HTTPS listener to its certificates. Names that belong
 // to another listener are left out, so that a certificate cannot attract that listener's connections.
 func (tr *translator) selectCertificates(c *incremental.Node, s gateway.Section, secrets []key.Name) ([]string, []envoy.CertificateGroup) {
-	var list []certs.Candidate
+	return certs.Select(tr.candidates(c, secrets), s.Host, func(name string) bool { return tr.listenerFor(c, s.Table.Port, name) == s.ID() })
+}
+
+func (tr *translator) candidates(c *incremental.Node, secrets []key.Name) (list []certs.Candidate) {
 	for _, n := range secrets {
 		list = append(list, certs.Candidate{Secret: n.String(), DNSNames: tr.credentials.Secret(c, n).DNSNames})
 	}
-	return certs.Select(list, s.Host, func(name string) bool { return tr.listenerFor(c, s.Table.Port, name) == s.ID() })
+	return list
 }

@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -136,6 +137,9 @@ func (tr *translator) computeCandidate(c *incremental.Node, n key.Name) resolved
 	out.OwnParameters, out.HasSharedService = ownParameters, site.Shared.Exists
 	if out.servable() && !site.Standalone { // a class's entries are not checked: they may be meant for other Gateways
 		out.Ineffective = own.UnusedNodePort(out.Sections)
+	}
+	if out.servable() {
+		out.Ineffective = cmp.Or(own.UnverifiedHost(out.Sections), out.Ineffective)
 	}
 	tr.requestQuota(c, out)
 	return out

@@ -11,6 +11,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/certs"
 	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/route"
@@ -89,19 +90,42 @@ func stream(t key.Table, host string) envoy.StreamChain {
 	return envoy.StreamChain{Table: t.Name, TLS: t.Secure(), Host: host}
 }
 
+// forwardedRoutes returns the routes of a layer 4 listener by host.
+func (tr *translator) forwardedRoutes(c *incremental.Node, t key.Table) map[string]object.Key {
+	routes := map[string]object.Key{}
+	for h := range tr.forwardedHosts.All(c, t) {
+		routes[h.host] = h.route
+	}
+	return routes
+}
+
+// routeFor returns the route with the most specific host that covers a server name.
+func routeFor(routes map[string]object.Key, serverName string) (object.Key, bool) {
+	for _, pattern := range hostname.Patterns(serverName) {
+		if k, found := routes[pattern]; found {
+			return k, true
+		}
+	}
+	return object.Key{}, false
+}
+
 // streams returns a filter chain for each host of a TLS or TCP listener. The listener's own hostname always
 // has one, so that its connections never reach the routes of a less specific listener.
 func (tr *translator) streams(c *incremental.Node, ch chain, gw resolvedGateway) []envoy.StreamChain {
-	var candidates []certs.Candidate
-	for _, n := range ch.Secrets {
-		candidates = append(candidates, certs.Candidate{Secret: n.String(), DNSNames: tr.credentials.Secret(c, n).DNSNames})
+	candidates, routes := tr.candidates(c, ch.Secrets), tr.forwardedRoutes(c, ch.Table)
+	for _, host := range ch.Within {
+		if k, found := routeFor(routes, host); found {
+			routes[host] = k
+		}
 	}
 	var list []envoy.StreamChain
-	for h := range tr.forwardedHosts.All(c, ch.Table) {
-		s := stream(ch.Table, h.host)
-		s.Proxy = forward{ch.Table, h.route}.name()
-		if len(candidates) > 0 {
-			s.Secrets, s.Clients, s.MinTLS13 = certs.Covering(candidates, h.host), ch.Clients, gw.Clients.MinTLS13
+	for host, k := range routes {
+		s := stream(ch.Table, host)
+		if len(candidates) == 0 {
+			s.Proxy = forward{ch.Table, k}.name()
+		} else if clients := tr.clientsOf(c, ch.Table.Port, gw, host); clients.Rejected.IsZero() {
+			s.Proxy = forward{ch.Table, k}.name()
+			s.Secrets, s.Clients, s.MinTLS13 = certs.Covering(candidates, host), clients.ClientCertificates, gw.Clients.MinTLS13
 		}
 		list = append(list, s)
 	}
@@ -136,7 +160,8 @@ func (tr *translator) validateLayer4(s gateway.Section, l listener, gw resolvedG
 
 func (tr *translator) udpModel(t key.Table, l listener, port uint32, gw resolvedGateway) envoy.UDPListener {
 	return envoy.UDPListener{
-		Name: t.Name, Address: tr.config.Address, Port: port, MaxSessions: gw.Clients.Connections, Telemetry: tr.streamTelemetry(t), Origin: l.Origin,
+		Name: t.Name, Address: tr.config.Address, Port: port, MaxSessions: gw.Clients.Connections, IdleTimeout: gw.Clients.UDPIdleTimeout,
+		Telemetry: tr.streamTelemetry(t), Origin: l.Origin,
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
@@ -58,6 +59,8 @@ type chain struct {
 	Offered []string // SDS names of the Secrets, in the order for Envoy
 	Groups  []envoy.CertificateGroup
 	Clients envoy.ClientCertificates
+	Within  []string // see [gateway.Gateway.HostsWithin]
+	Guarded []hcm.VerifiedHost
 }
 
 func (l listener) usesTable(t key.Table) bool {
@@ -110,7 +113,7 @@ func (tr *translator) computeListener(c *incremental.Node, k key.Port) listener 
 
 // sectionChain returns the chain of a section and whether it can be served. It records problems in l.
 func (tr *translator) sectionChain(c *incremental.Node, s gateway.Section, l listener, gw resolvedGateway, taken portConflict) (chain, bool) {
-	next := chain{Table: s.Table}
+	next := chain{Table: s.Table, Guarded: gw.GuardedHosts(s)}
 	if s.Layer4() {
 		next.Layer4, next.Host = true, s.Host
 	}
@@ -173,16 +176,14 @@ func (tr *translator) resolveTLS(c *incremental.Node, s gateway.Section, next *c
 	if s.Host != hostname.Any {
 		next.SNI = []string{s.Host}
 	}
-	verified := tr.credentials.Clients(c, s.Table.Port)
-	if bad = bad.And(verified.Refs); !bad.IsZero() {
+	verified := tr.clientsOf(c, s.Table.Port, gw, s.Host)
+	if bad = bad.And(verified.Refs).And(tr.addVerifiedHosts(c, s, next, gw)); !bad.IsZero() {
 		l.Refs[s.ID()] = bad
 	}
 	if !verified.Rejected.IsZero() {
 		l.Rejected[s.ID()] = verified.Rejected
 	}
-	if verified.Enabled {
-		next.Clients = envoy.ClientCertificates{Trust: verified.Name, Optional: verified.Optional}
-	}
+	next.Clients = verified.ClientCertificates
 }
 
 // validateChain returns a problem if Envoy would reject the filter chain.
@@ -207,7 +208,7 @@ func (tr *translator) chain(ch chain, gw resolvedGateway) envoy.Chain {
 	return envoy.Chain{
 		Name: ch.Table.Name, SNI: ch.SNI, AccessLog: tr.config.AccessLogPath, Collector: !tr.config.Collector.IsZero(), Port: ch.Table.Port.Port,
 		TrustedHops: gw.Clients.TrustedHops, Clients: ch.Clients, MinTLS13: gw.Clients.MinTLS13 && len(ch.Secrets) > 0,
-		Secrets: ch.Offered, Groups: ch.Groups, HTTP: gw.Clients.HTTP,
+		Secrets: ch.Offered, Groups: ch.Groups, HTTP: gw.Clients.HTTP, Verified: ch.Guarded,
 	}
 }
 
@@ -216,11 +217,6 @@ func (tr *translator) model(k key.Port, l listener, port uint32, chains []envoy.
 		Name: k.String(), Address: tr.config.Address, Port: port, Chains: chains, ProxyProtocol: gw.Clients.ProxyProtocol,
 		Keepalive: gw.Clients.Keepalive, Origin: l.Origin,
 	}
-}
-
-// validation returns a port's client certificate validation settings, or nil.
-func (tr *translator) validation(c *incremental.Node, k key.Port) *gatewayv1.FrontendTLSValidation {
-	return tr.gateway.Get(c, k.Gateway).Validation(k.Port)
 }
 
 // tableUsage returns the scopes in which a filter chain uses the route table.
@@ -242,12 +238,8 @@ func (tr *translator) computeEnvoyListener(c *incremental.Node, k key.Port) []re
 		return tr.publishUDP(c, l.Chains[0].Table, l, gw)
 	}
 	var chains []envoy.Chain
-	var trust *resource.Resource
 	streams := unservedStreams(l)
 	for _, ch := range l.Chains {
-		if ch.Clients.Trust != "" {
-			trust = tr.credentials.Clients(c, k).Trust
-		}
 		if ch.Layer4 {
 			streams = append(streams, tr.streams(c, ch, gw)...)
 			continue
@@ -265,7 +257,7 @@ func (tr *translator) computeEnvoyListener(c *incremental.Node, k key.Port) []re
 		if err != nil || quicErr != nil { // not expected: the chains are valid and conflicts are already rejected
 			return nil
 		}
-		put = tr.put(c, at.Scope, r, quic, trust)
+		put = tr.put(c, at.Scope, append([]*resource.Resource{r, quic}, tr.clientCAs(c, k, l.Chains)...)...)
 	}
 	return put
 }

@@ -36,7 +36,7 @@ func countQuotas(c Config) (enabled []countQuota) {
 	for _, q := range []countQuota{
 		{
 			limit: c.SharedListeners, unit: "listeners", value: "sharedProxy.listenersPerNamespace",
-			count: func(gateway.Gateway, gateway.Section) int { return 1 },
+			count: gateway.Gateway.ChainWeight,
 		},
 		{ // Envoy loads a certificate once for each listener that references it
 			limit: c.SharedCertificates, unit: "certificate references", value: "sharedProxy.certificatesPerNamespace", field: "tls.certificateRefs",
@@ -62,10 +62,7 @@ func (q countQuota) eachCounted(gw resolvedGateway, visit func(i int, k listener
 			k = listenerKey{of: s.Parent()}
 		}
 		if n := q.count(gw.Gateway, s); n > 0 && s.Accepted() {
-			if s.Secure && gw.Clients.HTTP3 {
-				n *= 2 // the QUIC listener has its own filter chains and TLS contexts
-			}
-			visit(i, k, n)
+			visit(i, k, n*gw.ChainCopies(s))
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/cluster"
+	"aether.io/aether/internal/routing/credential"
 	"aether.io/aether/internal/routing/gateway"
-	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
@@ -25,6 +25,10 @@ type View interface { //nolint:interfacebloat // see Translator
 	Lookup(t key.Table, host string) table.Lookup
 	// Forward returns the route for a TLS server name, which is empty for TCP and UDP.
 	Forward(t key.Table, serverName string) (Forward, bool)
+	// Clients returns the client certificate validation for a TLS server name.
+	Clients(port key.Port, serverName string) credential.Clients
+	// Certificates returns the verified hostnames of a connection to an HTTP or HTTPS listener.
+	Certificates(gw key.Name, s gateway.Section, serverName string) hcm.Certificates
 	// Bindings returns the results of a route's parentRefs for one Gateway.
 	Bindings(k object.Key, gw key.Name) []route.Binding
 	// Cluster returns a cluster that a route uses.
@@ -54,9 +58,8 @@ type GatewayView struct {
 // ListenerView is a listener of a Gateway or ListenerSet.
 type ListenerView struct {
 	gateway.Section
-	NotServed          string // why proxies do not receive the listener; empty if they do
-	Closes             bool   // although it is not served, it keeps its connections from less specific listeners
-	ClientCertificates bool   // clients must present a certificate
+	NotServed string // why proxies do not receive the listener; empty if they do
+	Closes    bool   // although it is not served, it keeps its connections from less specific listeners
 }
 
 func (v view) Gateway(n key.Name) (GatewayView, bool) {
@@ -70,8 +73,6 @@ func (v view) Gateway(n key.Name) (GatewayView, bool) {
 		l.Closes = s.Accepted() && slices.ContainsFunc(unservedStreams(v.tr.listener.Get(v.c, s.Table.Port)), func(c envoy.StreamChain) bool { return c.Table == s.Table.Name })
 		switch state, _ := v.tr.reportSection(v.c, parent, s); {
 		case state.Served:
-			clients := v.tr.credentials.Clients(v.c, s.Table.Port)
-			l.ClientCertificates = s.Terminates() && clients.Enabled && !clients.Optional
 		case state.Unmapped:
 			l.NotServed = "the Gateway's Service does not expose the port yet"
 		case !parent.Served:
@@ -93,16 +94,28 @@ type Forward struct {
 }
 
 func (v view) Forward(t key.Table, serverName string) (Forward, bool) {
-	routes := map[string]object.Key{}
-	for h := range v.tr.forwardedHosts.All(v.c, t) {
-		routes[h.host] = h.route
+	k, found := routeFor(v.tr.forwardedRoutes(v.c, t), serverName)
+	if !found {
+		return Forward{}, false
 	}
-	for _, pattern := range hostname.Patterns(serverName) {
-		if k, found := routes[pattern]; found {
-			return Forward{k, v.tr.forwards.All(v.c, forward{t, k})[none{}]}, true
+	return Forward{k, v.tr.forwards.All(v.c, forward{t, k})[none{}]}, true
+}
+
+func (v view) Clients(port key.Port, serverName string) credential.Clients {
+	return v.tr.clientsOf(v.c, port, v.tr.gateway.Get(v.c, port.Gateway), serverName)
+}
+
+func (v view) Certificates(gw key.Name, s gateway.Section, serverName string) hcm.Certificates {
+	out := hcm.Certificates{Plain: !s.Secure, Hosts: v.tr.gateway.Get(v.c, gw).GuardedHosts(s)}
+	if out.Plain {
+		return out
+	}
+	for _, ch := range v.tr.listener.Get(v.c, s.Table.Port).Chains {
+		if ch.Table == s.Table {
+			out.Host = ch.clientsFor(serverName).Host
 		}
 	}
-	return Forward{}, false
+	return out
 }
 
 func (v view) Bindings(k object.Key, gw key.Name) []route.Binding {

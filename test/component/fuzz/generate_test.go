@@ -154,6 +154,8 @@ func (g *generator) hint(path []string) (any, bool) {
 		return int64(pick(g, g.ports...)), true
 	case last == "port":
 		return often(int64(pick(g, 80, 80, 80, 81, 443)))
+	case strings.HasSuffix(at, "cidrs.[]"), strings.HasSuffix(at, "trustedCIDRs.[]"):
+		return often(pick(g, "10.0.0.0/8", "10.0.0.1/8", "10.1.0.0/16", "0.0.0.0/0", "::/0", "fd00::/8", "::ffff:10.0.0.0/104", "010.0.0.0/8"))
 	case last == "protocol":
 		return often(pick(g, "HTTP", "HTTP", "HTTP", "HTTP", "HTTPS", "HTTPS", "HTTPS", "HTTPS", "TLS", "TLS", "TCP", "UDP"))
 	case last == "group" || last == "kind":

@@ -61,6 +61,7 @@ func TestRoutes(t *testing.T) {
 	t.Run("termination", r.testTermination)
 	t.Run("PROXY protocol", r.testProxyProtocol)
 	t.Run("UDP", r.testUDP)
+	t.Run("UDP idle timeout", r.testUDPIdleTimeout)
 	t.Run("restarts", r.testRestarts)
 }
 

@@ -120,3 +120,22 @@ func (r rig) testUDP(t *testing.T) {
 		t.Errorf("got %q, want a response from two or three", got)
 	}
 }
+
+// The session with the short timeout starts last, so it can end first only because of its Gateway's parameters.
+func (r rig) testUDPIdleTimeout(t *testing.T) {
+	open := func(name string, seconds int) (*responder, session, string) {
+		port, to := freeport.One(t), startResponder(t, name)
+		r.apply(t, name, to.service(), route("UDPRoute", name, name+"/udp", name),
+			fmt.Sprintf("{apiVersion: config.aether.io/v1, kind: GatewayParameters, metadata: {name: %s}, spec: {clients: {udpIdleTimeoutSeconds: %d}}}", name, seconds),
+			object("Gateway", name, "gatewayClassName: aether, listeners: ["+listener("udp", "UDP", port)+
+				"], infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: "+name+"}}"))
+		s, response := awaitSession(t, port, name)
+		return to, s, response
+	}
+	_, long, first := open("long", 3600)
+	short, _, _ := open("short", 1)
+	r.logged(t, map[string]string{"protocol": "udp", "upstream_host": fmt.Sprint("127.0.0.1:", short.port)})
+	if got := long.ask("ping", timeout); got != first {
+		t.Errorf("the session with the long timeout ended: got %q, want %q", got, first)
+	}
+}

@@ -168,7 +168,7 @@ func gateways() []Code {
 		},
 		{
 			ID: "AET1210", Severity: Error, Title: "the CA certificates for client verification are missing or invalid",
-			Meaning: "A reference in tls.frontend does not resolve to a ConfigMap with certificates in ca.crt. If no reference is valid, clients cannot be verified and the HTTPS listeners on that port are not served.",
+			Meaning: "A reference in tls.frontend does not resolve to a ConfigMap with certificates in ca.crt. If no reference is valid, clients cannot be verified and the HTTPS listeners on that port are not served. The same applies to a hostname in GatewayParameters clients.tls.clientCertificates, which can also reference a Secret.",
 			Fix:     "Reference a ConfigMap whose ca.crt key contains PEM certificates.",
 			From: []Condition{
 				{object.Gateway, resolved, string(gatewayv1.ListenerReasonInvalidCACertificateRef)},

@@ -1,0 +1,56 @@
+package wire
+
+import (
+	"net/netip"
+	"slices"
+
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+// mappedBits is the length of the prefix of IPv4-mapped addresses, ::ffff:0:0/96.
+const mappedBits = 96
+
+// Prefixes parses validated CIDRs for a filter chain match. It drops duplicates, which Envoy rejects. It splits a
+// range of all addresses in two, because that would tie with a filter chain that has no ranges.
+func Prefixes(cidrs []string) []netip.Prefix {
+	var list []netip.Prefix
+	for _, cidr := range cidrs {
+		p, err := netip.ParsePrefix(cidr)
+		if err != nil {
+			continue
+		}
+		if p.Addr().Is4In6() && p.Bits() >= mappedBits {
+			p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-mappedBits)
+		}
+		parts := []netip.Prefix{p.Masked()}
+		switch {
+		case p.Bits() == 0 && p.Addr().Is4():
+			parts = Prefixes([]string{"0.0.0.0/1", "128.0.0.0/1"})
+		case p.Bits() == 0:
+			parts = Prefixes([]string{"::/1", "8000::/1"})
+		}
+		list = append(list, slices.DeleteFunc(parts, func(p netip.Prefix) bool { return slices.Contains(list, p) })...)
+	}
+	return list
+}
+
+// WithMapped adds the IPv4-mapped form of each IPv4 range, which a dual-stack proxy may write to a header.
+func WithMapped(prefixes []netip.Prefix) []netip.Prefix {
+	var list []netip.Prefix
+	for _, p := range prefixes {
+		if list = append(list, p); p.Addr().Is4() {
+			list = append(list, netip.PrefixFrom(netip.AddrFrom16(p.Addr().As16()), mappedBits+p.Bits()))
+		}
+	}
+	return list
+}
+
+// Ranges encodes address ranges.
+func Ranges(prefixes []netip.Prefix) []*corev3.CidrRange {
+	var list []*corev3.CidrRange
+	for _, p := range prefixes {
+		list = append(list, &corev3.CidrRange{AddressPrefix: p.Addr().String(), PrefixLen: wrapperspb.UInt32(uint32(p.Bits()))})
+	}
+	return list
+}
