@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/unixsocket"
 	"aether.io/aether/internal/proxy/xds/delta"
 	"aether.io/aether/internal/proxy/xds/lastgood"
 )
@@ -38,11 +39,11 @@ func (s *Server) Run(ctx context.Context) (err error) {
 			close(s.restored)
 		}
 	}()
-	sock, err := listen(s.cfg.Socket)
+	sock, err := unixsocket.Listen(s.cfg.Socket)
 	if err != nil {
 		return fmt.Errorf("local xDS server: %w", err)
 	}
-	defer func() { err = errors.Join(err, sock.release()) }()
+	defer func() { err = errors.Join(err, sock.Release()) }()
 
 	tracker := delta.New(strconv.FormatInt(time.Now().UnixNano(), 36))
 	tracker.DeferRequests = s.cfg.DeferRequests

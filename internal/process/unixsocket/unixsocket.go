@@ -1,4 +1,5 @@
-package xds
+// Package unixsocket opens Unix sockets that only their owner can connect to.
+package unixsocket
 
 import (
 	"errors"
@@ -9,16 +10,16 @@ import (
 	"aether.io/aether/internal/process/filelock"
 )
 
-// socket is a listening Unix socket, with a lock file that excludes other processes.
-type socket struct {
+// Socket is a listening Unix socket, with a lock file that excludes other processes.
+type Socket struct {
 	net.Listener
 	path string
 	lock *os.File
 }
 
-// listen opens a socket at path, atomically replacing a stale one. It fails if another process serves
+// Listen opens a socket at path, atomically replacing a stale one. It fails if another process serves
 // the path or it is not a socket. The socket has mode 0600 before it appears at path.
-func listen(path string) (*socket, error) {
+func Listen(path string) (*Socket, error) {
 	lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
@@ -27,7 +28,7 @@ func listen(path string) (*socket, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("listen on %s: %w", path, err), lock.Close())
 	}
-	return &socket{Listener: l, path: path, lock: lock}, nil
+	return &Socket{Listener: l, path: path, lock: lock}, nil
 }
 
 func bind(path string, lock *os.File) (net.Listener, error) {
@@ -56,8 +57,8 @@ func bind(path string, lock *os.File) (net.Listener, error) {
 	return l, nil
 }
 
-// release removes the socket and releases the lock.
-func (s *socket) release() error {
+// Release removes the socket and releases the lock.
+func (s *Socket) Release() error {
 	err := os.Remove(s.path)
 	if errors.Is(err, os.ErrNotExist) {
 		err = nil
