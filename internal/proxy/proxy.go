@@ -5,6 +5,7 @@
 //	                                  client ◄──checks─── exporthealth ──► Envoy admin API
 //	                                  client ◄──checks─── liveness ──────► Envoy workers
 //	                                                      drain ─────────► Envoy admin API
+//	                                                      authservice ◄──► Envoy workers
 //
 // Package core supplies the components that the mesh agent also uses. This package does not start Envoy,
 // read flags or environment variables, or use the Kubernetes API.
@@ -18,8 +19,10 @@ import (
 
 	"aether.io/aether/internal/discovery/client"
 	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/internal/process/journal"
 	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/proxy/authservice"
 	"aether.io/aether/internal/proxy/core"
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/proxy/envoyadmin"
@@ -64,7 +67,13 @@ func Run(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	own := []run.Part{{Name: "discovery stream", Run: p.stream.Run}, {Name: "drain", Run: p.drain.Run}}
+	auth, err := authservice.New(authservice.Config{
+		Socket: bootstrap.AuthSocket(c.XDSSocket), CallSocket: bootstrap.CallSocket(c.AdminSocket), Secret: p.XDS.Secret, Log: c.Log, Registerer: c.Metrics,
+	})
+	if err != nil {
+		return err
+	}
+	own := []run.Part{{Name: "discovery stream", Run: p.stream.Run}, {Name: "drain", Run: p.drain.Run}, {Name: "auth service", Run: auth.Run}}
 	return run.All(ctx, c.Log, core.Grace, slices.Concat(p.Parts(), secrets, own, servers)...)
 }
 

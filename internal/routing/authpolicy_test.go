@@ -34,7 +34,7 @@ func TestClientSecretReachesOnlyTheProxiesThatUseIt(t *testing.T) {
 	holders := 0
 	for s, d := range r.apply(readManifests(t, "testdata/auth-policy.in.yaml")...).Resources {
 		for _, c := range d.Changed {
-			if !bytes.Contains(c.Payload, []byte("hunter2")) {
+			if !bytes.Contains(c.Payload, []byte("hunter2")) && !bytes.Contains(c.Payload, []byte("aHVudGVyMg==")) {
 				continue
 			}
 			if holders++; s != scope.SharedPool() || c.TypeURL != envoy.SecretType {
@@ -48,8 +48,8 @@ func TestClientSecretReachesOnlyTheProxiesThatUseIt(t *testing.T) {
 			removed++
 		}
 	}
-	if holders != 1 || removed != 2 {
-		t.Errorf("%d resources have the client secret, and %d secrets are removed with the policy; want 1 and 2", holders, removed)
+	if holders != 2 || removed != 3 {
+		t.Errorf("%d resources have the client secret, and %d secrets are removed with the policy; want 2 and 3", holders, removed)
 	}
 }
 

@@ -32,18 +32,21 @@ spec:
   clientIP: {allow: [192.0.2.0/24]}
 `
 
+// install copies programs to the directory bin, also while they run.
+func install(t *testing.T, bin, from string, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if out, err := exec.Command("cp", "--remove-destination", filepath.Join(from, name), bin).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+}
+
 // The controller is replaced under a running proxy, as in a cluster. The connections that were open before
 // keep the listener of 0.1.0, which has no policy filters, but they use the new routes.
 func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 	bin := t.TempDir()
-	install := func(from string, programs ...string) {
-		for _, name := range programs {
-			if out, err := exec.Command("cp", "--remove-destination", filepath.Join(from, name), bin).CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
-		}
-	}
-	install(released(t, build.FirstRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
+	install(t, bin, released(t, build.FirstRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
 	s := newStandalone(t)
 	// Envoy closes the connections of a replaced listener after the drain time.
 	s.config.Envoy, s.config.Args = programs.Envoy(t), []string{"--drain=10m"}
@@ -68,7 +71,7 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 		expect(conns[host], "healthy.example.com", http.StatusOK)
 	}
 
-	install(programs.Dir(t), "aether-controller")
+	install(t, bin, programs.Dir(t), "aether-controller")
 	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
 	// The released controller would serve the route without its policy.
 	wait.For(t, "the released controller exits", func() error { return wait.Expect(!instance.Alive(old), "process %d runs", old) }, patiently)

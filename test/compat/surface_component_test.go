@@ -102,7 +102,15 @@ func recordPath(r build.Release, category string) string {
 func missing(t *testing.T, r build.Release, category string, have names) []string {
 	t.Helper()
 	recorded := strings.Split(strings.TrimSpace(string(must.Get(os.ReadFile(recordPath(r, category)))(t))), "\n")
-	return slices.DeleteFunc(recorded, func(name string) bool { return have[name] || slices.Contains(changedDefaults[r.Version], name) })
+	return slices.DeleteFunc(recorded, func(name string) bool {
+		return have[name] || becameOptional(name, have) || slices.Contains(changedDefaults[r.Version], name)
+	})
+}
+
+// becameOptional reports whether a required Go field differs only in that JSON omits its zero value.
+func becameOptional(field string, have names) bool {
+	tag, is := strings.CutSuffix(field, `"`)
+	return is && (have[tag+`,omitempty"`] || have[tag+`,omitzero"`])
 }
 
 // checkReleasedNames returns an error that lists the names of all releases that are not in have.

@@ -1,10 +1,13 @@
 package configv1
 
+// BasicAuthAlternateKey is the entry of a Secret that is read if it lacks [BasicAuthKey].
+const BasicAuthAlternateKey = "auth"
+
 // BasicAuth configures HTTP basic authentication (RFC 7617).
 //
 // +kubebuilder:object:generate=true
 type BasicAuth struct {
-	// Secret whose entry .htpasswd lists the users, as "htpasswd -s" writes them.
+	// Secret whose entry .htpasswd or auth lists the users in the htpasswd format.
 	// +required
 	SecretRef AuthObjectReference `json:"secretRef"`
 
@@ -17,4 +20,12 @@ type BasicAuth struct {
 	// Header that passes the user name to the backend.
 	// +optional
 	UserHeader AuthIdentityHeader `json:"userHeader,omitempty"`
+
+	// Removes the Authorization header, so that the backend does not receive the password.
+	// +optional
+	RemoveAuthorization bool `json:"removeAuthorization,omitempty"`
+
+	// Passes CORS preflight requests to the backend without this check. Browsers send them without credentials.
+	// +optional
+	AllowPreflights bool `json:"allowPreflights,omitempty"`
 }

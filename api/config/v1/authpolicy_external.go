@@ -17,22 +17,31 @@ const (
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="self.protocol == 'HTTP' || !(has(self.path) || has(self.pathPrefix) || has(self.requestHeaders))",message="path, pathPrefix and requestHeaders require protocol HTTP"
-// +kubebuilder:validation:XValidation:rule="!(has(self.path) && has(self.pathPrefix))",message="set at most one of path and pathPrefix"
+// +kubebuilder:validation:XValidation:rule="self.protocol == 'HTTP' || !(has(self.url) || has(self.method) || has(self.allRequestHeaders) || has(self.allowAny2xx) || has(self.signInURL) || has(self.allowPreflights))",message="url, method, allRequestHeaders, allowAny2xx, signInURL and allowPreflights require protocol HTTP"
+// +kubebuilder:validation:XValidation:rule="[has(self.path), has(self.pathPrefix), has(self.url)].filter(set, set).size() <= 1",message="set at most one of path, pathPrefix and url"
+// +kubebuilder:validation:XValidation:rule="has(self.backendRef) || has(self.url)",message="set backendRef, url or both"
 type ExternalAuth struct {
 	// HTTP, or GRPC for the service envoy.service.auth.v3.Authorization.
 	// +required
 	Protocol ExternalAuthProtocol `json:"protocol"`
 
 	// Service to ask. A Service in another namespace needs a ReferenceGrant.
-	// +required
-	BackendRef gatewayv1.BackendObjectReference `json:"backendRef"`
-
-	// Path of every HTTP check. If absent, a check has the path of the client's request.
 	// +optional
+	BackendRef gatewayv1.BackendObjectReference `json:"backendRef,omitzero"`
+
+	// URL of every HTTP check, which then has this URL's Host header. Without backendRef, proxies connect to its
+	// host, if the Gateway allows external names.
+	// +optional
+	URL AuthURL `json:"url,omitempty"`
+
+	// Path and query of every HTTP check. If absent, a check has the path of the client's request.
+	// +optional
+	// +kubebuilder:validation:Pattern=`^/[-A-Za-z0-9._~/]*(\?[!$-~]*)?$`
 	Path AuthPath `json:"path,omitempty"`
 
 	// Prefix for the path of the client's request in an HTTP check.
 	// +optional
+	// +kubebuilder:validation:Pattern=`^/[-A-Za-z0-9._~/]*$`
 	PathPrefix AuthPath `json:"pathPrefix,omitempty"`
 
 	// Headers of the client to include in an HTTP check, in addition to Host, Authorization, Cookie and
@@ -41,6 +50,31 @@ type ExternalAuth struct {
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
 	RequestHeaders []AuthHeaderName `json:"requestHeaders,omitempty"`
+
+	// Includes all of the client's headers in an HTTP check.
+	// +optional
+	AllRequestHeaders bool `json:"allRequestHeaders,omitempty"`
+
+	// Method of every HTTP check. If absent, a check has the method of the client's request.
+	// +optional
+	// +kubebuilder:validation:Enum=GET;HEAD;POST
+	Method string `json:"method,omitempty"`
+
+	// Allows a request if the service responds with any status from 200 to 299. By default, only 200 does.
+	// +optional
+	AllowAny2xx bool `json:"allowAny2xx,omitempty"`
+
+	// URL or path to which the client is redirected if the service responds with 401. It gets the request's URL
+	// as the parameter rd, unless it has that parameter. It may use $scheme, $host, $http_host, $request_method,
+	// $request_uri and $escaped_request_uri.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	// +kubebuilder:validation:Pattern=`^[!$-~]+$`
+	SignInURL string `json:"signInURL,omitempty"`
+
+	// Passes CORS preflight requests to the backend without this check. Browsers send them without credentials.
+	// +optional
+	AllowPreflights bool `json:"allowPreflights,omitempty"`
 
 	// Headers that the service may set for the backend. The client's values are removed, except
 	// that of Authorization.

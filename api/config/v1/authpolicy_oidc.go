@@ -1,5 +1,7 @@
 package configv1
 
+import gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
 // OIDCClientAuthentication is how the proxy sends the client secret to the token endpoint.
 //
 // +kubebuilder:validation:Enum=Basic;Post
@@ -17,8 +19,8 @@ const (
 // +kubebuilder:validation:Pattern=`^[!#-\[\]-~]+$`
 type OIDCScope string
 
-// OIDCAuth configures login with the authorization code flow of OpenID Connect. The issuer and the
-// endpoints are listed in the provider's document /.well-known/openid-configuration.
+// OIDCAuth configures login with the authorization code flow of OpenID Connect. Unless
+// authorizationEndpoint, tokenEndpoint and keys are all set, proxies discover the endpoints that are absent.
 //
 // +kubebuilder:object:generate=true
 type OIDCAuth struct {
@@ -26,21 +28,28 @@ type OIDCAuth struct {
 	// +required
 	Issuer JWTValue `json:"issuer"`
 
+	IssuerDiscovery `json:",inline"`
+
 	// URL to which browsers are redirected to log in.
-	// +required
-	AuthorizationEndpoint AuthURL `json:"authorizationEndpoint"`
+	// +optional
+	AuthorizationEndpoint AuthURL `json:"authorizationEndpoint,omitempty"`
+
+	// Further query parameters for the authorization endpoint, such as audience or access_type.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	AuthorizationParameters map[string]JWTValue `json:"authorizationParameters,omitempty"`
 
 	// Endpoint at which proxies obtain tokens.
-	// +required
-	TokenEndpoint AuthEndpoint `json:"tokenEndpoint"`
+	// +optional
+	TokenEndpoint AuthEndpoint `json:"tokenEndpoint,omitzero"`
 
 	// URL to which browsers are redirected to log out of the provider.
 	// +optional
 	EndSessionEndpoint AuthURL `json:"endSessionEndpoint,omitempty"`
 
 	// Public keys that verify ID tokens.
-	// +required
-	Keys JWTKeys `json:"keys"`
+	// +optional
+	Keys JWTKeys `json:"keys,omitzero"`
 
 	// ID of the client at the provider.
 	// +required
@@ -60,14 +69,41 @@ type OIDCAuth struct {
 	// +kubebuilder:validation:MaxItems=16
 	Scopes []OIDCScope `json:"scopes,omitempty"`
 
-	// Path to which the provider returns the browser. It must match a rule that this policy protects.
-	// Default /oauth2/callback.
+	// Path to which the provider returns the browser. Default /oauth2/callback.
 	// +optional
+	// +kubebuilder:validation:Pattern=`^/[-A-Za-z0-9._~/]*$`
 	RedirectPath AuthPath `json:"redirectPath,omitempty"`
 
-	// Path that ends the session. It must match a rule that this policy protects. Default /oauth2/logout.
+	// Scheme that browsers use, if it is not that of their requests to the proxy. Set https if TLS ends at a layer 4
+	// load balancer.
 	// +optional
+	// +kubebuilder:validation:Enum=http;https
+	RedirectScheme string `json:"redirectScheme,omitempty"`
+
+	// Path that ends the session. Default /oauth2/logout.
+	// +optional
+	// +kubebuilder:validation:Pattern=`^/[-A-Za-z0-9._~/]*$`
 	LogoutPath AuthPath `json:"logoutPath,omitempty"`
+
+	// URL at which a logout ends. Default: the path / of the request's host.
+	// +optional
+	PostLogoutURL AuthURL `json:"postLogoutURL,omitempty"`
+
+	// Domain whose hosts share the sessions of this policy. By default, a session is for one host.
+	// +optional
+	CookieDomain gatewayv1.PreciseHostname `json:"cookieDomain,omitempty"`
+
+	// Passes the ID token and the access token to the backend in cookies. Default true.
+	// +optional
+	ForwardTokenCookies *bool `json:"forwardTokenCookies,omitempty"`
+
+	// Passes the client's own Authorization header to the backend, unchecked. By default, it is removed.
+	// +optional
+	PreserveAuthorization bool `json:"preserveAuthorization,omitempty"`
+
+	// Passes CORS preflight requests to the backend without this check. Browsers send them without credentials.
+	// +optional
+	AllowPreflights bool `json:"allowPreflights,omitempty"`
 
 	// Passes the access token to the backend as "Authorization: Bearer".
 	// +optional

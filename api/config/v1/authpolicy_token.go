@@ -25,6 +25,10 @@ type JWTAuth struct {
 	// +kubebuilder:validation:Pattern=`^[-A-Za-z0-9._]+$`
 	FromCookie string `json:"fromCookie,omitempty"`
 
+	// Passes CORS preflight requests to the backend without this check. Browsers send them without credentials.
+	// +optional
+	AllowPreflights bool `json:"allowPreflights,omitempty"`
+
 	JWTClaims `json:",inline"`
 }
 
@@ -43,9 +47,26 @@ type JWTProvider struct {
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []JWTValue `json:"audiences,omitempty"`
 
-	// Public keys of the issuer.
-	// +required
-	Keys JWTKeys `json:"keys"`
+	// Public keys of the issuer. If absent, they are discovered.
+	// +optional
+	Keys JWTKeys `json:"keys,omitzero"`
+
+	IssuerDiscovery `json:",inline"`
+}
+
+// IssuerDiscovery says how proxies find the keys and endpoints that a policy omits (OpenID Connect Discovery 1.0).
+//
+// +kubebuilder:object:generate=true
+type IssuerDiscovery struct {
+	// URL of the issuer's metadata. Default: the issuer, followed by /.well-known/openid-configuration. Proxies
+	// send requests for the issuer's scheme, host and port to those of this URL.
+	// +optional
+	DiscoveryURL AuthURL `json:"discoveryURL,omitempty"`
+
+	// Service that serves discoveryURL. If absent, proxies connect to the URL's host, if the Gateway allows
+	// external names.
+	// +optional
+	BackendRef gatewayv1.BackendObjectReference `json:"backendRef,omitzero"`
 }
 
 // JWTValue is the value of a claim.
@@ -80,7 +101,7 @@ type JWTKeys struct {
 // +kubebuilder:validation:Pattern=`^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$`
 type AuthURL string
 
-// AuthEndpoint is a URL that proxies request from a Service.
+// AuthEndpoint is a URL that proxies request.
 //
 // +kubebuilder:object:generate=true
 type AuthEndpoint struct {
@@ -88,9 +109,10 @@ type AuthEndpoint struct {
 	// +required
 	URL AuthURL `json:"url"`
 
-	// Service to connect to. A Service in another namespace needs a ReferenceGrant.
-	// +required
-	BackendRef gatewayv1.BackendObjectReference `json:"backendRef"`
+	// Service to connect to. A Service in another namespace needs a ReferenceGrant. If absent, proxies connect
+	// to the URL's host, if the Gateway allows external names.
+	// +optional
+	BackendRef gatewayv1.BackendObjectReference `json:"backendRef,omitzero"`
 }
 
 // JWTClaims checks and forwards the claims of a verified token.
@@ -143,4 +165,19 @@ type JWTClaimHeader struct {
 	// Header to set.
 	// +required
 	Header AuthIdentityHeader `json:"header"`
+
+	// Format of a claim that is a list: JSON in base64, or its items joined by commas. Default Base64JSON.
+	// +optional
+	ListFormat JWTListFormat `json:"listFormat,omitempty"`
 }
+
+// JWTListFormat is the format of a list in a header.
+//
+// +kubebuilder:validation:Enum=Base64JSON;CommaSeparated
+type JWTListFormat string
+
+// Values of JWTListFormat.
+const (
+	JWTListBase64JSON     JWTListFormat = "Base64JSON"
+	JWTListCommaSeparated JWTListFormat = "CommaSeparated"
+)

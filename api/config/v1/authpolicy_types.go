@@ -38,11 +38,11 @@ type AuthPolicyList struct {
 }
 
 // AuthPolicySpec lists the checks of a policy. A request must pass all of them: first clientIP, then
-// basic, jwt or oidc, and then external.
+// basic, jwt or oidc, and then external. With both jwt and oidc, a token or a login is enough.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="(has(self.public) && self.public) != (has(self.clientIP) || has(self.basic) || has(self.jwt) || has(self.oidc) || has(self.external))",message="set either public: true, or at least one of clientIP, basic, jwt, oidc and external"
-// +kubebuilder:validation:XValidation:rule="[has(self.basic), has(self.jwt), has(self.oidc)].filter(set, set).size() <= 1",message="set at most one of basic, jwt and oidc"
+// +kubebuilder:validation:XValidation:rule="!(has(self.basic) && (has(self.jwt) || has(self.oidc)))",message="basic cannot be combined with jwt or oidc"
 // +kubebuilder:validation:XValidation:rule="!(has(self.public) && self.public && (has(self.binding) && self.binding || has(self.merge) && self.merge))",message="public: true cannot be combined with binding or merge"
 type AuthPolicySpec struct {
 	// Gateways, ListenerSets, HTTPRoutes or GRPCRoutes in the policy's namespace. sectionName selects one
@@ -143,8 +143,7 @@ type AuthHeaderName string
 // +kubebuilder:validation:XValidation:rule="!self.matches('(?i)^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|cookie|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$')",message="the header is reserved for the proxy"
 type AuthIdentityHeader string
 
-// AuthPath is an absolute URL path without a query and without percent-encoding.
+// AuthPath is an absolute URL path without percent-encoding. Only the path of an external check may have a query.
 //
 // +kubebuilder:validation:MaxLength=256
-// +kubebuilder:validation:Pattern=`^/[-A-Za-z0-9._~/]*$`
 type AuthPath string

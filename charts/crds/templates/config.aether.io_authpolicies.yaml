@@ -58,14 +58,22 @@ spec:
               basic:
                 description: Requires a user name and password.
                 properties:
+                  allowPreflights:
+                    description: Passes CORS preflight requests to the backend without
+                      this check. Browsers send them without credentials.
+                    type: boolean
                   realm:
                     description: Realm in the challenge to the client. Default Restricted.
                     maxLength: 128
                     pattern: ^[ !#-\[\]-~]+$
                     type: string
+                  removeAuthorization:
+                    description: Removes the Authorization header, so that the backend
+                      does not receive the password.
+                    type: boolean
                   secretRef:
-                    description: Secret whose entry .htpasswd lists the users, as
-                      "htpasswd -s" writes them.
+                    description: Secret whose entry .htpasswd or auth lists the users
+                      in the htpasswd format.
                     properties:
                       name:
                         description: Name of the object.
@@ -123,6 +131,17 @@ spec:
               external:
                 description: Asks a service whether to allow each request.
                 properties:
+                  allRequestHeaders:
+                    description: Includes all of the client's headers in an HTTP check.
+                    type: boolean
+                  allowAny2xx:
+                    description: Allows a request if the service responds with any
+                      status from 200 to 299. By default, only 200 does.
+                    type: boolean
+                  allowPreflights:
+                    description: Passes CORS preflight requests to the backend without
+                      this check. Browsers send them without credentials.
+                    type: boolean
                   backendRef:
                     description: Service to ask. A Service in another namespace needs
                       a ReferenceGrant.
@@ -210,11 +229,19 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: set
+                  method:
+                    description: Method of every HTTP check. If absent, a check has
+                      the method of the client's request.
+                    enum:
+                    - GET
+                    - HEAD
+                    - POST
+                    type: string
                   path:
-                    description: Path of every HTTP check. If absent, a check has
-                      the path of the client's request.
+                    description: Path and query of every HTTP check. If absent, a
+                      check has the path of the client's request.
                     maxLength: 256
-                    pattern: ^/[-A-Za-z0-9._~/]*$
+                    pattern: ^/[-A-Za-z0-9._~/]*(\?[!$-~]*)?$
                     type: string
                   pathPrefix:
                     description: Prefix for the path of the client's request in an
@@ -240,6 +267,14 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: set
+                  signInURL:
+                    description: |-
+                      URL or path to which the client is redirected if the service responds with 401. It gets the request's URL
+                      as the parameter rd, unless it has that parameter. It may use $scheme, $host, $http_host, $request_method,
+                      $request_uri and $escaped_request_uri.
+                    maxLength: 1024
+                    pattern: ^[!$-~]+$
+                    type: string
                   timeoutMilliseconds:
                     description: Milliseconds to wait for the service before responding
                       with 503. Default 2000.
@@ -247,19 +282,37 @@ spec:
                     maximum: 60000
                     minimum: 1
                     type: integer
+                  url:
+                    description: |-
+                      URL of every HTTP check, which then has this URL's Host header. Without backendRef, proxies connect to its
+                      host, if the Gateway allows external names.
+                    maxLength: 1024
+                    pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
+                    type: string
                 required:
-                - backendRef
                 - protocol
                 type: object
                 x-kubernetes-validations:
                 - message: path, pathPrefix and requestHeaders require protocol HTTP
                   rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.pathPrefix)
                     || has(self.requestHeaders))
-                - message: set at most one of path and pathPrefix
-                  rule: '!(has(self.path) && has(self.pathPrefix))'
+                - message: url, method, allRequestHeaders, allowAny2xx, signInURL
+                    and allowPreflights require protocol HTTP
+                  rule: self.protocol == 'HTTP' || !(has(self.url) || has(self.method)
+                    || has(self.allRequestHeaders) || has(self.allowAny2xx) || has(self.signInURL)
+                    || has(self.allowPreflights))
+                - message: set at most one of path, pathPrefix and url
+                  rule: '[has(self.path), has(self.pathPrefix), has(self.url)].filter(set,
+                    set).size() <= 1'
+                - message: set backendRef, url or both
+                  rule: has(self.backendRef) || has(self.url)
               jwt:
                 description: Requires a JSON Web Token.
                 properties:
+                  allowPreflights:
+                    description: Passes CORS preflight requests to the backend without
+                      this check. Browsers send them without credentials.
+                    type: boolean
                   claimHeaders:
                     description: Claims to pass to the backend in headers. The client's
                       values are removed.
@@ -280,6 +333,13 @@ spec:
                           x-kubernetes-validations:
                           - message: the header is reserved for the proxy
                             rule: '!self.matches(''(?i)^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|cookie|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$'')'
+                        listFormat:
+                          description: 'Format of a claim that is a list: JSON in
+                            base64, or its items joined by commas. Default Base64JSON.'
+                          enum:
+                          - Base64JSON
+                          - CommaSeparated
+                          type: string
                       required:
                       - claim
                       - header
@@ -317,13 +377,93 @@ spec:
                           minItems: 1
                           type: array
                           x-kubernetes-list-type: set
+                        backendRef:
+                          description: |-
+                            Service that serves discoveryURL. If absent, proxies connect to the URL's host, if the Gateway allows
+                            external names.
+                          properties:
+                            group:
+                              default: ""
+                              description: |-
+                                Group is the group of the referent. For example, "gateway.networking.k8s.io".
+                                When unspecified or empty string, core API group is inferred.
+                              maxLength: 253
+                              pattern: ^$|^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              type: string
+                            kind:
+                              default: Service
+                              description: |-
+                                Kind is the Kubernetes resource kind of the referent. For example
+                                "Service".
+
+                                Defaults to "Service" when not specified.
+
+                                ExternalName services can refer to CNAME DNS records that may live
+                                outside of the cluster and as such are difficult to reason about in
+                                terms of conformance. They also may not be safe to forward to (see
+                                CVE-2021-25740 for more information). Implementations SHOULD NOT
+                                support ExternalName Services.
+
+                                Support: Core (Services with a type other than ExternalName)
+
+                                Support: Implementation-specific (Services with type ExternalName)
+                              maxLength: 63
+                              minLength: 1
+                              pattern: ^[a-zA-Z]([-a-zA-Z0-9]*[a-zA-Z0-9])?$
+                              type: string
+                            name:
+                              description: Name is the name of the referent.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: |-
+                                Namespace is the namespace of the backend. When unspecified, the local
+                                namespace is inferred.
+
+                                Note that when a namespace different than the local namespace is specified,
+                                a ReferenceGrant object is required in the referent namespace to allow that
+                                namespace's owner to accept the reference. See the ReferenceGrant
+                                documentation for details.
+
+                                Support: Core
+                              maxLength: 63
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            port:
+                              description: |-
+                                Port specifies the destination port number to use for this resource.
+                                Port is required when the referent is a Kubernetes Service. In this
+                                case, the port number is the service port number, not the target port.
+                                For other resources, destination port might be derived from the referent
+                                resource or this field.
+                              format: int32
+                              maximum: 65535
+                              minimum: 1
+                              type: integer
+                          required:
+                          - name
+                          type: object
+                          x-kubernetes-validations:
+                          - message: Must have port for Service reference
+                            rule: '(size(self.group) == 0 && self.kind == ''Service'')
+                              ? has(self.port) : true'
+                        discoveryURL:
+                          description: |-
+                            URL of the issuer's metadata. Default: the issuer, followed by /.well-known/openid-configuration. Proxies
+                            send requests for the issuer's scheme, host and port to those of this URL.
+                          maxLength: 1024
+                          pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
+                          type: string
                         issuer:
                           description: Value of the iss claim.
                           maxLength: 256
                           minLength: 1
                           type: string
                         keys:
-                          description: Public keys of the issuer.
+                          description: Public keys of the issuer. If absent, they
+                            are discovered.
                           properties:
                             configMapRef:
                               description: ConfigMap whose entry jwks holds the key
@@ -347,8 +487,9 @@ spec:
                                 the key set.
                               properties:
                                 backendRef:
-                                  description: Service to connect to. A Service in
-                                    another namespace needs a ReferenceGrant.
+                                  description: |-
+                                    Service to connect to. A Service in another namespace needs a ReferenceGrant. If absent, proxies connect
+                                    to the URL's host, if the Gateway allows external names.
                                   properties:
                                     group:
                                       default: ""
@@ -424,7 +565,6 @@ spec:
                                   pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
                                   type: string
                               required:
-                              - backendRef
                               - url
                               type: object
                           type: object
@@ -434,7 +574,6 @@ spec:
                               set)'
                       required:
                       - issuer
-                      - keys
                       type: object
                     maxItems: 4
                     minItems: 1
@@ -486,11 +625,97 @@ spec:
               oidc:
                 description: Requires a browser login at an OpenID Connect provider.
                 properties:
+                  allowPreflights:
+                    description: Passes CORS preflight requests to the backend without
+                      this check. Browsers send them without credentials.
+                    type: boolean
                   authorizationEndpoint:
                     description: URL to which browsers are redirected to log in.
                     maxLength: 1024
                     pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
                     type: string
+                  authorizationParameters:
+                    additionalProperties:
+                      description: JWTValue is the value of a claim.
+                      maxLength: 256
+                      minLength: 1
+                      type: string
+                    description: Further query parameters for the authorization endpoint,
+                      such as audience or access_type.
+                    maxProperties: 16
+                    type: object
+                  backendRef:
+                    description: |-
+                      Service that serves discoveryURL. If absent, proxies connect to the URL's host, if the Gateway allows
+                      external names.
+                    properties:
+                      group:
+                        default: ""
+                        description: |-
+                          Group is the group of the referent. For example, "gateway.networking.k8s.io".
+                          When unspecified or empty string, core API group is inferred.
+                        maxLength: 253
+                        pattern: ^$|^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        type: string
+                      kind:
+                        default: Service
+                        description: |-
+                          Kind is the Kubernetes resource kind of the referent. For example
+                          "Service".
+
+                          Defaults to "Service" when not specified.
+
+                          ExternalName services can refer to CNAME DNS records that may live
+                          outside of the cluster and as such are difficult to reason about in
+                          terms of conformance. They also may not be safe to forward to (see
+                          CVE-2021-25740 for more information). Implementations SHOULD NOT
+                          support ExternalName Services.
+
+                          Support: Core (Services with a type other than ExternalName)
+
+                          Support: Implementation-specific (Services with type ExternalName)
+                        maxLength: 63
+                        minLength: 1
+                        pattern: ^[a-zA-Z]([-a-zA-Z0-9]*[a-zA-Z0-9])?$
+                        type: string
+                      name:
+                        description: Name is the name of the referent.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      namespace:
+                        description: |-
+                          Namespace is the namespace of the backend. When unspecified, the local
+                          namespace is inferred.
+
+                          Note that when a namespace different than the local namespace is specified,
+                          a ReferenceGrant object is required in the referent namespace to allow that
+                          namespace's owner to accept the reference. See the ReferenceGrant
+                          documentation for details.
+
+                          Support: Core
+                        maxLength: 63
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      port:
+                        description: |-
+                          Port specifies the destination port number to use for this resource.
+                          Port is required when the referent is a Kubernetes Service. In this
+                          case, the port number is the service port number, not the target port.
+                          For other resources, destination port might be derived from the referent
+                          resource or this field.
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                    required:
+                    - name
+                    type: object
+                    x-kubernetes-validations:
+                    - message: Must have port for Service reference
+                      rule: '(size(self.group) == 0 && self.kind == ''Service'') ?
+                        has(self.port) : true'
                   claimHeaders:
                     description: Claims to pass to the backend in headers. The client's
                       values are removed.
@@ -511,6 +736,13 @@ spec:
                           x-kubernetes-validations:
                           - message: the header is reserved for the proxy
                             rule: '!self.matches(''(?i)^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|cookie|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$'')'
+                        listFormat:
+                          description: 'Format of a claim that is a list: JSON in
+                            base64, or its items joined by commas. Default Base64JSON.'
+                          enum:
+                          - Base64JSON
+                          - CommaSeparated
+                          type: string
                       required:
                       - claim
                       - header
@@ -532,6 +764,20 @@ spec:
                     maxLength: 256
                     minLength: 1
                     type: string
+                  cookieDomain:
+                    description: Domain whose hosts share the sessions of this policy.
+                      By default, a session is for one host.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
+                  discoveryURL:
+                    description: |-
+                      URL of the issuer's metadata. Default: the issuer, followed by /.well-known/openid-configuration. Proxies
+                      send requests for the issuer's scheme, host and port to those of this URL.
+                    maxLength: 1024
+                    pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
+                    type: string
                   endSessionEndpoint:
                     description: URL to which browsers are redirected to log out of
                       the provider.
@@ -541,6 +787,10 @@ spec:
                   forwardAccessToken:
                     description: 'Passes the access token to the backend as "Authorization:
                       Bearer".'
+                    type: boolean
+                  forwardTokenCookies:
+                    description: Passes the ID token and the access token to the backend
+                      in cookies. Default true.
                     type: boolean
                   issuer:
                     description: Value of the iss claim in ID tokens.
@@ -571,8 +821,9 @@ spec:
                           set.
                         properties:
                           backendRef:
-                            description: Service to connect to. A Service in another
-                              namespace needs a ReferenceGrant.
+                            description: |-
+                              Service to connect to. A Service in another namespace needs a ReferenceGrant. If absent, proxies connect
+                              to the URL's host, if the Gateway allows external names.
                             properties:
                               group:
                                 default: ""
@@ -648,7 +899,6 @@ spec:
                             pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
                             type: string
                         required:
-                        - backendRef
                         - url
                         type: object
                     type: object
@@ -657,17 +907,33 @@ spec:
                       rule: '[has(self.inline), has(self.configMapRef), has(self.remote)].exists_one(set,
                         set)'
                   logoutPath:
-                    description: Path that ends the session. It must match a rule
-                      that this policy protects. Default /oauth2/logout.
+                    description: Path that ends the session. Default /oauth2/logout.
                     maxLength: 256
                     pattern: ^/[-A-Za-z0-9._~/]*$
                     type: string
+                  postLogoutURL:
+                    description: 'URL at which a logout ends. Default: the path /
+                      of the request''s host.'
+                    maxLength: 1024
+                    pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
+                    type: string
+                  preserveAuthorization:
+                    description: Passes the client's own Authorization header to the
+                      backend, unchecked. By default, it is removed.
+                    type: boolean
                   redirectPath:
-                    description: |-
-                      Path to which the provider returns the browser. It must match a rule that this policy protects.
-                      Default /oauth2/callback.
+                    description: Path to which the provider returns the browser. Default
+                      /oauth2/callback.
                     maxLength: 256
                     pattern: ^/[-A-Za-z0-9._~/]*$
+                    type: string
+                  redirectScheme:
+                    description: |-
+                      Scheme that browsers use, if it is not that of their requests to the proxy. Set https if TLS ends at a layer 4
+                      load balancer.
+                    enum:
+                    - http
+                    - https
                     type: string
                   requiredClaims:
                     description: Claims that a token must all have. Other tokens get
@@ -726,8 +992,9 @@ spec:
                     description: Endpoint at which proxies obtain tokens.
                     properties:
                       backendRef:
-                        description: Service to connect to. A Service in another namespace
-                          needs a ReferenceGrant.
+                        description: |-
+                          Service to connect to. A Service in another namespace needs a ReferenceGrant. If absent, proxies connect
+                          to the URL's host, if the Gateway allows external names.
                         properties:
                           group:
                             default: ""
@@ -803,16 +1070,12 @@ spec:
                         pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
                         type: string
                     required:
-                    - backendRef
                     - url
                     type: object
                 required:
-                - authorizationEndpoint
                 - clientID
                 - issuer
-                - keys
                 - secretRef
-                - tokenEndpoint
                 type: object
               public:
                 description: Allows every request. Use it to exempt a target from
@@ -889,9 +1152,8 @@ spec:
                 jwt, oidc and external'
               rule: (has(self.public) && self.public) != (has(self.clientIP) || has(self.basic)
                 || has(self.jwt) || has(self.oidc) || has(self.external))
-            - message: set at most one of basic, jwt and oidc
-              rule: '[has(self.basic), has(self.jwt), has(self.oidc)].filter(set,
-                set).size() <= 1'
+            - message: basic cannot be combined with jwt or oidc
+              rule: '!(has(self.basic) && (has(self.jwt) || has(self.oidc)))'
             - message: 'public: true cannot be combined with binding or merge'
               rule: '!(has(self.public) && self.public && (has(self.binding) && self.binding
                 || has(self.merge) && self.merge))'

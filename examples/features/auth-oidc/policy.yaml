@@ -1,4 +1,4 @@
-# The example's provider runs on this machine. A real provider has https URLs and a BackendTLSPolicy.
+# The example's provider runs on this machine. A hosted provider needs no backendRef.
 apiVersion: config.aether.io/v1
 kind: AuthPolicy
 metadata:
@@ -8,14 +8,7 @@ spec:
   - {group: gateway.networking.k8s.io, kind: HTTPRoute, name: shop}
   oidc:
     issuer: http://127.0.0.1:18082/oidc
-    authorizationEndpoint: http://127.0.0.1:18082/oidc/authorize
-    tokenEndpoint:
-      url: http://127.0.0.1:18082/oidc/token
-      backendRef: {name: login, port: 80}
-    keys:
-      remote:
-        url: http://127.0.0.1:18082/oidc/.well-known/jwks.json
-        backendRef: {name: login, port: 80}
+    backendRef: {name: login, port: 80}
     clientID: shop
     secretRef: {name: oidc-client}
     clientAuthentication: Post
@@ -24,6 +17,8 @@ spec:
     - {claim: groups, values: [engineering]}
     claimHeaders:
     - {claim: email, header: X-Email}
+    - {claim: groups, header: X-Groups, listFormat: CommaSeparated}
+    forwardTokenCookies: false
 ---
 apiVersion: v1
 kind: Secret

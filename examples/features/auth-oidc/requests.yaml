@@ -15,7 +15,7 @@ requests:
   headers: {x-email: boss@example.com}
   expect:
     backend: shop
-    seen: {path: "/cart?item=1", headers: {x-email: jane.doe@example.com, x-aether-id-token: null, authorization: null}}
+    seen: {path: "/cart?item=1", headers: {x-email: jane.doe@example.com, x-groups: "engineering,design", cookie: null, authorization: null}}
 - name: a script without a session gets no redirect
   send: GET https://localhost:8443/cart
   headers: {sec-fetch-mode: cors}

@@ -3,10 +3,10 @@ package auth
 import (
 	"net/netip"
 
-	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	rbacconfigv3 "github.com/envoyproxy/go-control-plane/envoy/config/rbac/v3"
 	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/rbac/v3"
-	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"aether.io/aether/internal/envoy/wire"
 )
 
 // addressFilter responds with 403 unless the client's address is allowed and not denied. The address is
@@ -22,34 +22,13 @@ func addressFilter(allow, deny []netip.Prefix) *rbacv3.RBAC {
 	return requireAll("client-ip", conditions)
 }
 
-// inRanges matches the clients in any of the ranges. It includes the IPv4-mapped form of each IPv4 range,
-// which a dual-stack proxy in front may write to X-Forwarded-For.
+// inRanges matches the clients in any of the ranges.
 func inRanges(ranges []netip.Prefix) *rbacconfigv3.Principal {
 	var list []*rbacconfigv3.Principal
-	add := func(address netip.Addr, bits int) {
-		list = append(list, &rbacconfigv3.Principal{Identifier: &rbacconfigv3.Principal_RemoteIp{
-			RemoteIp: &corev3.CidrRange{AddressPrefix: address.String(), PrefixLen: wrapperspb.UInt32(uint32(bits))},
-		}})
-	}
-	for _, r := range ranges {
-		add(r.Addr(), r.Bits())
-		if r.Addr().Is4() {
-			add(netip.AddrFrom16(r.Addr().As16()), mappedBits+r.Bits())
-		}
+	for _, r := range wire.Ranges(wire.WithMapped(ranges)) {
+		list = append(list, &rbacconfigv3.Principal{Identifier: &rbacconfigv3.Principal_RemoteIp{RemoteIp: r}})
 	}
 	return anyOf(list)
-}
-
-// mappedBits is the length of the prefix of IPv4-mapped addresses, ::ffff:0:0/96.
-const mappedBits = 96
-
-// ParseRange parses a CIDR. It clears the host bits, and converts an IPv4-mapped range to IPv4.
-func ParseRange(cidr string) (netip.Prefix, error) {
-	r, err := netip.ParsePrefix(cidr)
-	if err == nil && r.Addr().Is4In6() && r.Bits() >= mappedBits {
-		r = netip.PrefixFrom(r.Addr().Unmap(), r.Bits()-mappedBits)
-	}
-	return r.Masked(), err
 }
 
 func anyOf(list []*rbacconfigv3.Principal) *rbacconfigv3.Principal {

@@ -1,5 +1,6 @@
-// Package auth encodes the checks of an AuthPolicy as configuration for Envoy's HTTP filters, and parses
-// the credentials that those filters need. Package stage runs the filters. No error contains a credential.
+// Package auth encodes the checks of an AuthPolicy as configuration for Envoy's HTTP filters, and for the auth
+// service of aether-proxy, which makes the checks that those filters cannot (ADR 0074). Package stage runs the
+// filters. No error contains a credential.
 package auth
 
 import (
@@ -7,66 +8,63 @@ import (
 	"net/netip"
 	"slices"
 
+	tlsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/transport_sockets/tls/v3"
+
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 )
 
-// Policy holds the checks that a request must pass. At most one of Basic, Token and Login may be set.
+// Policy holds the checks that a request must pass.
 type Policy struct {
-	Allow    []netip.Prefix // empty allows every address that is not denied
-	Deny     []netip.Prefix
-	Basic    *Basic
-	Token    *Token
-	Login    *Login
+	Key     object.Key
+	Prefix  string         // starts the names of the policy's resources
+	Binding bool           // the checks of another policy may follow
+	Allow   []netip.Prefix // empty allows every address that is not denied
+	Deny    []netip.Prefix
+	Authentication
 	External *External
 }
 
-// Chains returns the filters of the policy. A policy without checks has none.
-func (p Policy) Chains() ([]stage.Chain, error) {
-	if p.Basic != nil && p.Token != nil || p.Login != nil && (p.Basic != nil || p.Token != nil) {
-		return nil, errors.New("only one authentication method can be used")
+// Encode returns the filters of the policy, and the secrets that they need. A policy without checks has none.
+func (p Policy) Encode() ([]stage.Chain, []*resource.Resource, error) {
+	if p.Basic != nil && (p.Token != nil || p.Login != nil) {
+		return nil, nil, errors.New("basic cannot be combined with jwt or oidc")
 	}
-	var b builder
-	b.add(stage.Address, p.addressFilters()...)
-	token := p.Token
-	if p.Login != nil {
-		b.add(stage.Login, p.Login.filter())
-		token = p.Login.idToken()
+	b := &builder{policy: p}
+	var own, fallback filters
+	switch {
+	case !p.expressible():
+		own = b.delegateAuthentication()
+		fallback = own
+	case p.callsProvider():
+		own, fallback = b.delegateAuthentication(), b.builtInAuthentication()
+	default:
+		own = b.builtInAuthentication()
+		fallback = own
 	}
-	if p.Basic != nil {
-		b.add(stage.Authenticate, p.Basic.filter())
-	}
-	// The claims need a later stage than the token, whose filter pauses while it fetches keys.
-	var authorize []wire.Message
-	var packer wire.Packer
-	if token != nil {
-		b.add(stage.Authenticate, append(p.tokenGuards(&packer), token.filter())...)
-		if len(token.Required) > 0 {
-			authorize = append(authorize, token.claimFilter())
-		}
-	}
-	if p.External != nil {
-		if p.External.GRPC { // only a gRPC service can add any header to a backend's response
-			authorize = append(authorize, removeResponseHeader(hcm.FailHealthHeader))
-		}
-		authorize = append(authorize, p.External.filter())
-	}
-	b.add(stage.Authorize, authorize...)
-	return b.chains, errors.Join(b.err, packer.Err())
+	address, external := p.addressFilters(), b.externalFilters()
+	b.add(stage.Address, address, address)
+	b.add(stage.Login, own.login, fallback.login)
+	b.add(stage.Authenticate, own.authenticate, fallback.authenticate)
+	b.add(stage.Authorize, slices.Concat(own.claims, external), slices.Concat(fallback.claims, external))
+	return b.chains, b.resources, b.Err()
 }
 
-// tokenGuards returns the filters that run before the token is verified. The policy must have Token or Login.
-func (p Policy) tokenGuards(packer *wire.Packer) []wire.Message {
-	switch {
-	case p.Login != nil:
-		return []wire.Message{p.Login.restartFilter()}
-	case p.Token.Cookie != "":
-		return []wire.Message{singleCookie(packer, p.Token.Cookie)}
-	case p.Token.Header == "":
-		return []wire.Message{singleBearer(packer)}
+// externalFilters returns the filters that ask the policy's authorization service, if it has one.
+func (b *builder) externalFilters() []wire.Message {
+	switch e := b.policy.External; {
+	case e == nil:
+		return nil
+	case e.GRPC: // only a gRPC service can add any header to a backend's response
+		return []wire.Message{removeResponseHeader(hcm.FailHealthHeader), e.filter()}
+	case e.builtIn():
+		return []wire.Message{e.filter()}
+	default:
+		return []wire.Message{b.delegateExternal(e)}
 	}
-	return nil // the whole value of the header is verified
 }
 
 // addressFilters returns the filters that run before any credential is read.
@@ -98,17 +96,33 @@ func (p Policy) identityHeaders() (names []string) {
 	return slices.Compact(names)
 }
 
-// builder collects chains and the first error.
+// filters holds the filters of an authentication method by stage. Those in claims never pause a request.
+type filters struct{ login, authenticate, claims []wire.Message }
+
+// builder collects the chains and resources of a policy, and the first error.
 type builder struct {
-	chains []stage.Chain
-	err    error
+	wire.Packer
+	policy    Policy
+	chains    []stage.Chain
+	resources []*resource.Resource
 }
 
-func (b *builder) add(s stage.Stage, filters ...wire.Message) {
-	if b.err != nil || len(filters) == 0 {
-		return
+func (b *builder) add(s stage.Stage, own, fallback []wire.Message) {
+	if len(own)+len(fallback) > 0 {
+		chain, err := stage.NewWithFallback(s, own, fallback)
+		b.Check(err)
+		b.chains = append(b.chains, chain)
 	}
-	var chain stage.Chain
-	chain, b.err = stage.New(s, filters...)
-	b.chains = append(b.chains, chain)
+}
+
+// publish adds a value to the resources and returns its name. As an SDS secret, it is handled like a TLS key.
+func (b *builder) publish(suffix string, value []byte) string {
+	name := b.policy.Prefix + suffix
+	r, err := resource.New(name, &tlsv3.Secret{
+		Name: name,
+		Type: &tlsv3.Secret_GenericSecret{GenericSecret: &tlsv3.GenericSecret{Secret: wire.Bytes(value)}},
+	}, b.policy.Key)
+	b.Check(err)
+	b.resources = append(b.resources, r)
+	return name
 }

@@ -3,7 +3,6 @@ package auth
 import (
 	"slices"
 	"strings"
-	"time"
 
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -16,21 +15,8 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// External asks an authorization service about each request.
-type External struct {
-	Cluster         string
-	Authority       string // host and port of the service, for gRPC
-	GRPC            bool
-	Path            string   // HTTP only: replaces the request's path
-	PathPrefix      string   // HTTP only: precedes the request's path
-	RequestHeaders  []string // HTTP only: further headers to send
-	IdentityHeaders []string // the only headers that the service may change
-	Timeout         time.Duration
-}
-
-// filter treats the service as untrusted, because a tenant of shared proxies runs it. The service cannot
-// change the route, Envoy's own headers or the metadata that other filters read.
-func (e External) filter() *extauthzv3.ExtAuthz {
+// checkFilter returns the settings that all authorization filters share. Only the listed request headers can change.
+func checkFilter(mutable []string) *extauthzv3.ExtAuthz {
 	config := &extauthzv3.ExtAuthz{
 		TransportApiVersion:            corev3.ApiVersion_V3,
 		StatusOnError:                  &typev3.HttpStatus{Code: typev3.StatusCode_ServiceUnavailable},
@@ -40,9 +26,28 @@ func (e External) filter() *extauthzv3.ExtAuthz {
 		DecoderHeaderMutationRules:     &mutationv3.HeaderMutationRules{DisallowAll: wrapperspb.Bool(true)},
 		DisallowedHeaders:              headerList(hcm.ScopeHeader, hcm.PolicyHeader),
 	}
-	if len(e.IdentityHeaders) > 0 {
-		config.DecoderHeaderMutationRules.AllowExpression = wire.Regex("(?i)" + alternatives(e.IdentityHeaders))
+	if len(mutable) > 0 {
+		config.DecoderHeaderMutationRules.AllowExpression = wire.Regex("(?i)" + alternatives(mutable))
 	}
+	return config
+}
+
+// builtIn reports whether Envoy's own filter can make the check.
+func (e External) builtIn() bool {
+	return e.URL == "" && e.Method == "" && e.SignInURL == "" && !e.AllHeaders && !e.Any2xx && !e.AllowPreflights
+}
+
+// ClientHeaders returns the names of the client's headers that an HTTP check includes, unless AllHeaders is set.
+func (e External) ClientHeaders() []string {
+	return slices.Concat(e.RequestHeaders, []string{
+		"accept", Authorization, "cookie", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-request-id",
+	})
+}
+
+// filter treats the service as untrusted, because a tenant of shared proxies runs it. The service cannot
+// change the route, Envoy's own headers or the metadata that other filters read.
+func (e External) filter() *extauthzv3.ExtAuthz {
+	config := checkFilter(e.IdentityHeaders)
 	if e.GRPC {
 		config.MetadataContextNamespaces = []string{claimsNamespace}
 		config.Services = &extauthzv3.ExtAuthz_GrpcService{GrpcService: &corev3.GrpcService{
@@ -53,9 +58,7 @@ func (e External) filter() *extauthzv3.ExtAuthz {
 		}}
 		return config
 	}
-	config.AllowedHeaders = headerList(slices.Concat(e.RequestHeaders, []string{
-		"accept", "cookie", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-request-id",
-	})...)
+	config.AllowedHeaders = headerList(e.ClientHeaders()...)
 	config.Services = &extauthzv3.ExtAuthz_HttpService{HttpService: &extauthzv3.HttpService{
 		ServerUri:    Endpoint{URL: "http://" + e.Authority, Cluster: e.Cluster}.encode(e.Timeout),
 		PathOverride: e.Path,
@@ -63,6 +66,8 @@ func (e External) filter() *extauthzv3.ExtAuthz {
 		// Forward authentication servers read the original request from these headers.
 		AuthorizationRequest: &extauthzv3.AuthorizationRequest{HeadersToAdd: []*corev3.HeaderValue{
 			{Key: "x-forwarded-method", Value: "%REQ(:METHOD)%"}, {Key: "x-forwarded-uri", Value: "%REQ(:PATH)%"},
+			{Key: "x-original-method", Value: "%REQ(:METHOD)%"},
+			{Key: "x-original-url", Value: "%REQ(X-FORWARDED-PROTO)%://%REQ(:AUTHORITY)%%REQ(:PATH)%"},
 		}},
 		AuthorizationResponse: &extauthzv3.AuthorizationResponse{
 			AllowedUpstreamHeaders:        headerList(e.IdentityHeaders...),

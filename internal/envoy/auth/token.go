@@ -15,50 +15,6 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// Token requires a JSON Web Token. It is read from Header or Cookie or, if both are empty, from the
-// Authorization header.
-type Token struct {
-	Providers []Provider // a token of one of them is enough
-	Header    string
-	Cookie    string
-	Claims
-}
-
-// Provider is an issuer of tokens.
-type Provider struct {
-	Issuer    string
-	Audiences []string // empty accepts every audience
-	Keys      Keys
-}
-
-// Keys is a key set. Exactly one field is set.
-type Keys struct {
-	Local  string // from [ParseKeys]
-	Remote Endpoint
-}
-
-// Endpoint is a URL, and the cluster to request it from. Envoy does not resolve the URL's host and does
-// not follow redirects, so it contacts only the cluster.
-type Endpoint struct{ URL, Cluster string }
-
-// Claims checks and forwards the claims of a verified token.
-type Claims struct {
-	Required []RequiredClaim
-	Headers  []ClaimHeader
-}
-
-// RequiredClaim requires that a claim equals one of the values, or is a list that contains one.
-type RequiredClaim struct {
-	Path   []string // keys of nested objects
-	Values []string
-}
-
-// ClaimHeader copies a claim to a request header.
-type ClaimHeader struct {
-	Path   []string
-	Header string
-}
-
 const (
 	// The token's filter stores the verified claims under this namespace and key of the dynamic metadata.
 	claimsNamespace = "envoy.filters.http.jwt_authn"
@@ -115,7 +71,7 @@ func (t Token) provider(p Provider) *jwtv3.JwtProvider {
 	case t.Header != "":
 		m.FromHeaders = []*jwtv3.JwtHeader{{Name: t.Header}}
 	default:
-		m.FromHeaders = []*jwtv3.JwtHeader{{Name: Authorization, ValuePrefix: "Bearer "}}
+		m.FromHeaders = []*jwtv3.JwtHeader{{Name: Authorization, ValuePrefix: "Bearer "}, {Name: Authorization, ValuePrefix: "bearer "}}
 	}
 	if p.Keys.Local != "" {
 		m.JwksSourceSpecifier = &jwtv3.JwtProvider_LocalJwks{LocalJwks: wire.Text(p.Keys.Local)}

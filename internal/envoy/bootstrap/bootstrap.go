@@ -111,7 +111,7 @@ func New(c Config) ([]byte, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
-	xds, err := xdsServer(c.XDSSocket)
+	xds, err := localServer(wire.XDSCluster, c.XDSSocket)
 	if err != nil {
 		return nil, err
 	}
@@ -146,6 +146,8 @@ func New(c Config) ([]byte, error) {
 		if err := configureMesh(m); err != nil {
 			return nil, fmt.Errorf("bootstrap: %w", err)
 		}
+	} else if err := c.configureAuth(m); err != nil {
+		return nil, fmt.Errorf("bootstrap: %w", err)
 	}
 	if c.Collector != nil {
 		to, err := c.Collector.Cluster(wire.MetricsCluster)
@@ -194,7 +196,8 @@ func adsStream() *corev3.ApiConfigSource {
 	}
 }
 
-func xdsServer(socket string) (*clusterv3.Cluster, error) {
+// localServer returns the cluster of a gRPC server in aether-proxy.
+func localServer(name, socket string) (*clusterv3.Cluster, error) {
 	protocol, err := wire.Pack(&upstreamv3.HttpProtocolOptions{
 		UpstreamProtocolOptions: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_{
 			ExplicitHttpConfig: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig{
@@ -209,12 +212,12 @@ func xdsServer(socket string) (*clusterv3.Cluster, error) {
 		},
 	})
 	return &clusterv3.Cluster{
-		Name:                          wire.XDSCluster,
+		Name:                          name,
 		ClusterDiscoveryType:          &clusterv3.Cluster_Type{Type: clusterv3.Cluster_STATIC},
 		ConnectTimeout:                durationpb.New(time.Second),
 		TypedExtensionProtocolOptions: map[string]*anypb.Any{wire.HTTPProtocolOptions: protocol},
 		LoadAssignment: &endpointv3.ClusterLoadAssignment{
-			ClusterName: wire.XDSCluster,
+			ClusterName: name,
 			Endpoints: []*endpointv3.LocalityLbEndpoints{{LbEndpoints: []*endpointv3.LbEndpoint{{
 				HostIdentifier: &endpointv3.LbEndpoint_Endpoint{Endpoint: &endpointv3.Endpoint{Address: wire.Pipe(socket, 0)}},
 			}}}},

@@ -45,14 +45,14 @@ func watchdogs() *bootstrapv3.Watchdogs {
 // drain. They have no statistics, so probes do not count as traffic.
 func (c Config) probeListeners() ([]*listenerv3.Listener, error) {
 	manager, managerErr := probeManager()
-	noStats, statsErr := wire.Pack(&metricsv3.StatsMatcher{StatsMatcher: &metricsv3.StatsMatcher_RejectAll{RejectAll: true}})
+	var packer wire.Packer
 	var out []*listenerv3.Listener
 	add := func(name string, address *corev3.Address) {
 		out = append(out, &listenerv3.Listener{
 			Name: name, Address: address, BypassOverloadManager: true, IgnoreGlobalConnLimit: true,
 			EnableReusePort:               wrapperspb.Bool(false),
 			PerConnectionBufferLimitBytes: wrapperspb.UInt32(probeKiB << 10),
-			Metadata:                      &corev3.Metadata{TypedFilterMetadata: map[string]*anypb.Any{"envoy.stats_matcher": noStats}},
+			Metadata:                      withoutStats(&packer),
 			FilterChains: []*listenerv3.FilterChain{{Filters: []*listenerv3.Filter{{
 				Name: "envoy.filters.network.http_connection_manager", ConfigType: &listenerv3.Filter_TypedConfig{TypedConfig: manager},
 			}}}},
@@ -64,7 +64,13 @@ func (c Config) probeListeners() ([]*listenerv3.Listener, error) {
 	if a := c.ProbeAddress; a.IsValid() {
 		add(probeName+"_port", wire.SocketAddress(a.Addr().String(), uint32(a.Port())))
 	}
-	return out, errors.Join(managerErr, statsErr)
+	return out, errors.Join(managerErr, packer.Err())
+}
+
+// withoutStats returns the metadata that turns off the statistics of a listener.
+func withoutStats(p *wire.Packer) *corev3.Metadata {
+	none := p.Pack(&metricsv3.StatsMatcher{StatsMatcher: &metricsv3.StatsMatcher_RejectAll{RejectAll: true}})
+	return &corev3.Metadata{TypedFilterMetadata: map[string]*anypb.Any{"envoy.stats_matcher": none}}
 }
 
 func probeManager() (*anypb.Any, error) {

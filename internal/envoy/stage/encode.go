@@ -3,7 +3,6 @@ package stage
 import (
 	"strings"
 
-	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
@@ -92,9 +91,7 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 		}
 		actions := make(map[string]*matchv3.Matcher_OnMatch, len(s.instances[at]))
 		for name, c := range s.instances[at] {
-			actions[name] = &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{
-				Action: &xdscorev3.TypedExtensionConfig{Name: c.Name, TypedConfig: execute(&packer, c.filters)},
-			}}
+			actions[name] = c.onMatch(&packer)
 		}
 		byName := &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherTree_{MatcherTree: &matchv3.Matcher_MatcherTree{
 			Input:    packer.MatcherExtension("chain", &inputv3.FilterStateInput{Key: at.filter()}),

@@ -11,19 +11,25 @@ import (
 // mappedBits is the length of the prefix of IPv4-mapped addresses, ::ffff:0:0/96.
 const mappedBits = 96
 
+// ParseRange parses a CIDR. It clears the host bits, and converts an IPv4-mapped range to IPv4.
+func ParseRange(cidr string) (netip.Prefix, error) {
+	r, err := netip.ParsePrefix(cidr)
+	if err == nil && r.Addr().Is4In6() && r.Bits() >= mappedBits {
+		r = netip.PrefixFrom(r.Addr().Unmap(), r.Bits()-mappedBits)
+	}
+	return r.Masked(), err
+}
+
 // Prefixes parses validated CIDRs for a filter chain match. It drops duplicates, which Envoy rejects. It splits a
 // range of all addresses in two, because that would tie with a filter chain that has no ranges.
 func Prefixes(cidrs []string) []netip.Prefix {
 	var list []netip.Prefix
 	for _, cidr := range cidrs {
-		p, err := netip.ParsePrefix(cidr)
+		p, err := ParseRange(cidr)
 		if err != nil {
 			continue
 		}
-		if p.Addr().Is4In6() && p.Bits() >= mappedBits {
-			p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-mappedBits)
-		}
-		parts := []netip.Prefix{p.Masked()}
+		parts := []netip.Prefix{p}
 		switch {
 		case p.Bits() == 0 && p.Addr().Is4():
 			parts = Prefixes([]string{"0.0.0.0/1", "128.0.0.0/1"})

@@ -88,6 +88,7 @@ func (l *loop) run(ctx context.Context) {
 			return
 		case a := <-l.applies:
 			l.lastActivity, l.update = l.cfg.Now(), a
+			l.offerSecrets(a.update)
 			l.tracker.Update(a.update)
 			if l.disconnected {
 				l.reportPending()
@@ -268,6 +269,7 @@ func (l *loop) commit(ctx context.Context) {
 	}
 	if !rec.IsZero() {
 		l.mu.Lock()
+		l.retireSecrets(rec.Removed)
 		l.image.Apply(rec)
 		l.mu.Unlock()
 	}

@@ -70,6 +70,7 @@ type Server struct {
 
 	mu       sync.Mutex // guards the fields below, which only the loop writes
 	image    *lastgood.Image
+	passing  map[string]*resource.Resource // see Secret
 	observed resource.Observed
 	requests []resource.Name // also emptied by Requests
 }

@@ -77,6 +77,14 @@ func (e Env) Endpoint(ref gatewayv1.BackendObjectReference, u *url.URL) (string,
 	return service.Cluster(), problem
 }
 
+// ExternalHost returns a problem unless the Gateway's proxies may connect to a host without a Service.
+func (e Env) ExternalHost(host string) condition.Problem {
+	return e.config.Clusters.CheckHost(e.node, e.at.Gateway, host)
+}
+
+// ExternalNames reports whether the Gateway allows hosts outside the cluster.
+func (e Env) ExternalNames() bool { return e.config.Clusters.ExternalNames(e.node, e.at.Gateway) }
+
 func (e Env) resolve(ref gatewayv1.BackendObjectReference, use backend.Use) (key.Service, condition.Problem) {
 	from := cluster.Referrer{Group: e.group, Key: e.at.Policy}
 	service, problem := e.config.Clusters.Reference(e.node, from, &ref, from.Namespace)

@@ -19,7 +19,7 @@ statuses:
     ancestors:
       "Gateway shop/web":
         - "Accepted=False Invalid: spec.basic.userHeader: Authorization carries the client's credentials; choose another header; requests to the policy's targets fail"
-        - "ResolvedRefs=False InvalidSecretRef: spec.basic.secretRef: Secret shop/client has an invalid entry .htpasswd: line 1: Envoy supports only {SHA} password hashes; create the line with \"htpasswd -s\""
+        - "ResolvedRefs=False InvalidSecretRef: spec.basic.secretRef: Secret shop/client has an invalid entry .htpasswd: line 1: the password is not a complete bcrypt, MD5, SHA-1, SHA-256 or SHA-512 hash; create the line with \"htpasswd -B\""
   Gateway/shop/web:
     addresses:
       - "IPAddress 127.0.0.1"
@@ -45,7 +45,7 @@ statuses:
       - "SupportedVersion=True"
   HTTPRoute/shop/cart:
     live:
-      - "parent 0 in SharedPool: Cluster auth/login/80; Cluster shop/cart/80; ClusterLoadAssignment auth/login/80; ClusterLoadAssignment shop/cart/80; ScopedRouteConfiguration shop/web/80|*; Secret authpolicy/shop/login/client-secret; Secret authpolicy/shop/login/cookie-key"
+      - "parent 0 in SharedPool: Cluster auth/login/80; Cluster shop/cart/80; ClusterLoadAssignment auth/login/80; ClusterLoadAssignment shop/cart/80; ScopedRouteConfiguration shop/web/80|*; Secret authpolicy/shop/login/4c0dd49d50d709a2a26a0907; Secret authpolicy/shop/login/client-secret; Secret authpolicy/shop/login/cookie-key"
     parents:
       "0 to web":
         - "Accepted=True"
@@ -81,5 +81,6 @@ worlds:
           - "shop/cart/login/0: prefix /login -> shop/cart/80, AuthPolicy shop/login"
           - "shop/cart/login/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+login(?:(?:;|/|%2f|%5c).*)? -> 404"
     Secret:
+      authpolicy/shop/login/4c0dd49d50d709a2a26a0907: "from AuthPolicy/shop/login"
       authpolicy/shop/login/client-secret: "from AuthPolicy/shop/login"
       authpolicy/shop/login/cookie-key: "from AuthPolicy/shop/login"

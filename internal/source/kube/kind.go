@@ -236,7 +236,7 @@ func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	return func(o object.Object) {
 		s := o.(*corev1.Secret)
 		stored := map[string][]byte{}
-		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, caBundleKey, configv1.BasicAuthKey, configv1.OIDCClientSecretKey} {
+		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, caBundleKey, configv1.BasicAuthKey, configv1.BasicAuthAlternateKey, configv1.OIDCClientSecretKey} {
 			if value, has := s.Data[key]; has {
 				stored[key] = value
 			}

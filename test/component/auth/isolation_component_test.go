@@ -4,11 +4,9 @@ package auth_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,7 +16,6 @@ import (
 	rpcstatus "google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/grpc"
 
-	"aether.io/aether/test/framework/authserver"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -28,10 +25,9 @@ const failHealth = "X-Envoy-Immediate-Health-Check-Fail"
 func TestUntrustedInput(t *testing.T) {
 	r := newRig(t)
 	for name, run := range map[string]func(*testing.T, *rig){
-		"control headers":             testControlHeaders,
-		"large responses":             testLargeResponses,
-		"several tokens":              testSeveralTokens,
-		"refresh without an ID token": testRefreshWithoutIDToken,
+		"control headers": testControlHeaders,
+		"large responses": testLargeResponses,
+		"several tokens":  testSeveralTokens,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, r) })
 	}
@@ -138,70 +134,5 @@ func testSeveralTokens(t *testing.T, r *rig) {
 		if got := r.do(t, req); got.status != c.want {
 			t.Errorf("%s: status %d, want %d", name, got.status, c.want)
 		}
-	}
-}
-
-// withoutIDToken removes the ID token from the provider's responses to the grant types that omit selects.
-func withoutIDToken(provider http.Handler, omit func(grant string) bool) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if req.ParseForm() != nil || req.Method != http.MethodPost || !omit(req.Form.Get("grant_type")) {
-			provider.ServeHTTP(w, req)
-			return
-		}
-		answer, tokens := httptest.NewRecorder(), map[string]json.RawMessage{}
-		provider.ServeHTTP(answer, req)
-		_ = json.Unmarshal(answer.Body.Bytes(), &tokens) // an empty response fails the login
-		delete(tokens, "id_token")
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(tokens)
-	})
-}
-
-// navigate follows redirects as often as a browser does, and returns the last status.
-func (b browser) navigate(t *testing.T, provider http.Handler, url string) (status int) {
-	t.Helper()
-	for range 20 {
-		var header http.Header
-		if strings.HasPrefix(url, "http://login.test/") {
-			answer := httptest.NewRecorder()
-			provider.ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody))
-			status, header = answer.Code, answer.Header()
-		} else {
-			var pairs []string
-			for name, value := range b.cookies {
-				pairs = append(pairs, name+"="+value)
-			}
-			got := b.get(t, url, headers{"Cookie": strings.Join(pairs, "; ")})
-			status, header = got.status, got.header
-		}
-		for _, c := range (&http.Response{Header: header}).Cookies() {
-			if b.cookies[c.Name] = c.Value; c.Value == "deleted" {
-				delete(b.cookies, c.Name)
-			}
-		}
-		if url = header.Get("Location"); url == "" {
-			break
-		}
-	}
-	return status
-}
-
-func testRefreshWithoutIDToken(t *testing.T, r *rig) {
-	const page = "http://refresh.test/page?item=1"
-	var never atomic.Bool
-	provider := must.Get(authserver.NewProvider("login.test"))(t)
-	r.apply(t, secret("refresh", "client-secret", authserver.ClientSecret), oidc("refresh", "clientAuthentication: Post"),
-		service(t, "refresh", withoutIDToken(provider, func(grant string) bool { return grant == "refresh_token" || never.Load() })))
-	expired := r.logIn(t, provider, page).with("-expires", "1")
-	for range 2 {
-		if status := expired.navigate(t, provider, page); status != http.StatusOK {
-			t.Errorf("after the refresh: status %d, want 200", status)
-		}
-	}
-
-	never.Store(true)
-	fresh := browser{r, map[string]string{}}
-	if status := fresh.navigate(t, provider, page); status != http.StatusUnauthorized {
-		t.Errorf("a provider that issues no ID token: status %d, want 401", status)
 	}
 }

@@ -100,7 +100,7 @@ func testLogin(t *testing.T, r *rig) {
 		!strings.HasPrefix(strings.Join(got.received("authorization"), ""), "Bearer ey") {
 		t.Errorf("the backend saw %v", got.seen.Headers)
 	}
-	if cookies := strings.Join(got.received("cookie"), ""); strings.Contains(cookies, "-refresh=") || strings.Contains(cookies, "-hmac=") {
+	if cookies := strings.Join(got.received("cookie"), ""); strings.Contains(cookies, "-session") {
 		t.Errorf("the backend could renew or replay the session with the cookies %s", cookies)
 	}
 
@@ -108,10 +108,7 @@ func testLogin(t *testing.T, r *rig) {
 	bob := r.logIn(t, provider, page)
 	bob.visit(t, 403, page)
 
-	// An invalid session is refreshed, and the claims are checked after that pause too.
-	jane.with("-expires", "1").visit(t, 200, page)
-	bob.with("-expires", "1").visit(t, 403, page)
-	jane.with("-hmac", "forged").with("-refresh", "forged").visit(t, 302, page)
+	jane.with("-0", "forged").visit(t, 302, page)
 	token := strings.TrimPrefix(got.received("authorization")[0], "Bearer ")
 	r.expect(t, 302, page, headers{"X-Aether-Id-Token": token, "Authorization": "Bearer " + token})
 

@@ -16,7 +16,7 @@ const (
 func (g *generator) authPolicies(targets []map[string]any) []map[string]any {
 	out := []map[string]any{
 		core("v1", "Secret", "default", "auth", map[string]any{"stringData": map[string]any{
-			".htpasswd":     pick(g, users, users, users, "# none\r\n"+users+"é %:{SHA}w0mcJylzCn+AfvuGdqkty2+KP48=\r\n", users+users, "ann:secret"),
+			".htpasswd":     pick(g, users, users, "ann:$apr1$eJzmqm5F$lUzqj.p4rqzLevvyvq25J0", "# none\r\n"+users+"é %:{SHA}w0mcJylzCn+AfvuGdqkty2+KP48=\r\n", users+users, "ann:secret"),
 			"client-secret": pick(g, "secret\n", "secret", "%REQ(x)% \x00é", " "),
 		}}),
 		core("v1", "ConfigMap", "default", "auth", map[string]any{"data": map[string]any{"jwks": pick(g, publicKey, publicKey, publicKey, `{"keys": []}`)}}),
@@ -45,11 +45,18 @@ func (g *generator) resolveChoices(v any) {
 		}
 	case map[string]any:
 		delete(v, "public")
-		for _, exclusive := range [][]string{{"basic", "jwt", "oidc"}, {"inline", "configMapRef", "remote"}, {"fromHeader", "fromCookie"}, {"path", "pathPrefix"}} {
+		for _, exclusive := range [][]string{{"basic", "jwt"}, {"basic", "oidc"}, {"inline", "configMapRef", "remote"}, {"fromHeader", "fromCookie"}, {"path", "pathPrefix", "url"}} {
 			if present := slices.DeleteFunc(exclusive, func(name string) bool { return v[name] == nil }); len(present) > 1 {
 				keep := pick(g, present...)
 				maps.DeleteFunc(v, func(name string, _ any) bool { return name != keep && slices.Contains(present, name) })
 			}
+		}
+		if v["url"] != nil || v["protocol"] != nil || v["issuer"] != nil {
+			v["backendRef"] = true // replaced below
+		}
+		if v["keys"] != nil && (v["clientID"] == nil || v["tokenEndpoint"] != nil && v["authorizationEndpoint"] != nil) { // nothing is discovered
+			delete(v, "backendRef")
+			delete(v, "discoveryURL")
 		}
 		for _, name := range slices.Sorted(maps.Keys(v)) {
 			v[name] = g.plausible(name, v[name])
@@ -57,7 +64,7 @@ func (g *generator) resolveChoices(v any) {
 		}
 		if v["protocol"] == "GRPC" {
 			maps.DeleteFunc(v, func(name string, _ any) bool {
-				return name == "path" || name == "pathPrefix" || name == "requestHeaders"
+				return !slices.Contains([]string{"protocol", "backendRef", "identityHeaders", "timeoutMilliseconds"}, name)
 			})
 		}
 	}
@@ -72,6 +79,8 @@ func (g *generator) plausible(name string, generated any) any {
 		return map[string]any{"name": pick(g, "s0", "s1", "s2", "s0", "s1", "s2", "external"), "port": 80}
 	case "protocol":
 		return pick(g, "HTTP", "GRPC")
+	case "cookieDomain":
+		return "example.com"
 	case "inline":
 		return publicKey
 	case "keys":
@@ -80,7 +89,7 @@ func (g *generator) plausible(name string, generated any) any {
 		}
 	case "allow", "deny":
 		return []any{pick(g, "0.0.0.0/0", "::/0", "192.0.2.1/24", "::ffff:192.0.2.0/120", "2001:db8::1/128")}
-	case "url", "authorizationEndpoint", "endSessionEndpoint":
+	case "url", "authorizationEndpoint", "endSessionEndpoint", "discoveryURL", "postLogoutURL", "signInURL":
 		return pick(g, "http://a.example.com", "http://a.example.com/b?c=%20&d", "http://[2001:db8::1]:8080/", "http://a?b", "http://a:99999/{|}", "http://a/%REQ(x)%", "http://[a]", "https://a/")
 	}
 	return generated

@@ -1,13 +1,15 @@
-// Package dataplane runs a real Envoy with the local xDS server, without a controller, discovery
+// Package dataplane runs a real Envoy with the local xDS server and the auth service, without a controller, discovery
 // channel or identity. Tests use it to apply many configurations to one Envoy and see which resources
 // it rejects.
 package dataplane
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"net"
 	"net/http"
@@ -17,8 +19,11 @@ import (
 	"slices"
 	"syscall"
 
+	"golang.org/x/sync/errgroup"
+
 	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/proxy/authservice"
 	"aether.io/aether/internal/proxy/xds"
 )
 
@@ -73,6 +78,13 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return fmt.Errorf("write the bootstrap: %w", err)
 	}
+	auth, err := authservice.New(authservice.Config{
+		Socket: bootstrap.AuthSocket(socket), CallSocket: bootstrap.CallSocket(p.AdminSocket()), Secret: server.Secret,
+		Log: slog.New(slog.NewTextHandler(cmp.Or(c.Log, io.Discard), nil)),
+	})
+	if err != nil {
+		return err
+	}
 	p.server = server
 	p.cmd = exec.Command(c.Envoy, "--config-path", file, "--log-level", "warn", "--concurrency", "1", "--disable-hot-restart")
 	p.cmd.Args = append(p.cmd.Args, c.Args...)
@@ -82,8 +94,11 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 		return fmt.Errorf("start %s: %w", c.Envoy, err)
 	}
 	ctx, p.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	go func() { p.served <- server.Run(ctx) }() // stopped by Close
-	go func() {                                 // returns when Envoy exits
+	var servers errgroup.Group
+	servers.Go(func() error { return server.Run(ctx) })
+	servers.Go(func() error { return auth.Run(ctx) })
+	go func() { p.served <- servers.Wait() }() // stopped by Close
+	go func() {                                // returns when Envoy exits
 		_ = p.cmd.Wait()
 		close(p.exited)
 	}()
@@ -159,7 +174,7 @@ func (p *Plane) update(ctx context.Context, u resource.Update) (resource.Outcome
 // Observed returns Envoy's last known state.
 func (p *Plane) Observed() resource.Observed { return p.server.Observed() }
 
-// StopServer stops the xDS server and leaves Envoy running. Apply then fails.
+// StopServer stops the xDS server and the auth service, and leaves Envoy running. Apply then fails.
 func (p *Plane) StopServer() {
 	p.cancel()
 	p.served <- <-p.served

@@ -4,20 +4,16 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
-	"time"
 
-	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/htpasswd"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/routepolicy"
 )
 
@@ -31,11 +27,10 @@ const (
 
 // compiler is the state of compiling one policy. It continues after a problem, so that the status lists all.
 type compiler struct {
-	env       routepolicy.Env
-	policy    *configv1.AuthPolicy
-	invalid   []condition.Problem
-	refs      []condition.Problem
-	resources []*resource.Resource
+	env     routepolicy.Env
+	policy  *configv1.AuthPolicy
+	invalid []condition.Problem
+	refs    []condition.Problem
 }
 
 func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
@@ -44,14 +39,18 @@ func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
 	}
 	c := &compiler{env: env, policy: o.(*configv1.AuthPolicy)}
 	spec := &c.policy.Spec
-	model := auth.Policy{Basic: c.basic(spec.Basic), Token: c.token(spec.JWT), Login: c.login(spec.OIDC), External: c.external(spec.External)}
+	model := auth.Policy{
+		Key: object.Key{Kind: object.AuthPolicy, Namespace: o.GetNamespace(), Name: o.GetName()}, Prefix: env.Name(""), Binding: spec.Binding,
+		Authentication: auth.Authentication{Basic: c.basic(spec.Basic), Token: c.token(spec.JWT), Login: c.login(spec.OIDC)},
+		External:       c.external(spec.External),
+	}
 	if spec.ClientIP != nil {
 		model.Allow, model.Deny = c.ranges("spec.clientIP.allow", spec.ClientIP.Allow), c.ranges("spec.clientIP.deny", spec.ClientIP.Deny)
 	}
-	effect := routepolicy.Effect{Resources: c.resources}
+	var effect routepolicy.Effect
 	if len(c.invalid)+len(c.refs) == 0 {
 		var err error
-		if effect.Chains, err = model.Chains(); err != nil {
+		if effect.Chains, effect.Resources, err = model.Encode(); err != nil {
 			c.reject("spec", "%v", err)
 		} else if spec.Public != (len(effect.Chains) == 0) {
 			c.reject("spec", "set either public: true, or at least one check")
@@ -81,7 +80,7 @@ func (c *compiler) ranges(path string, list []configv1.CIDR) []netip.Prefix {
 	out := make([]netip.Prefix, len(list))
 	for i, cidr := range list {
 		var err error
-		if out[i], err = auth.ParseRange(string(cidr)); err != nil {
+		if out[i], err = wire.ParseRange(string(cidr)); err != nil {
 			c.reject(fmt.Sprintf("%s[%d]", path, i), "%q is not a CIDR such as 192.0.2.0/24", cidr)
 		}
 	}
@@ -92,12 +91,12 @@ func (c *compiler) basic(spec *configv1.BasicAuth) *auth.Basic {
 	if spec == nil {
 		return nil
 	}
-	out := &auth.Basic{Realm: cmp.Or(spec.Realm, defaultRealm)}
+	out := &auth.Basic{Realm: cmp.Or(spec.Realm, defaultRealm), RemoveAuthorization: spec.RemoveAuthorization, AllowPreflights: spec.AllowPreflights}
 	if spec.UserHeader != "" {
 		out.UserHeader = c.identityHeader("spec.basic.userHeader", spec.UserHeader)
 	}
-	c.secret("spec.basic.secretRef", spec.SecretRef, configv1.BasicAuthKey, func(value []byte) (err error) {
-		out.Users, err = auth.ParseUsers(value)
+	c.secret("spec.basic.secretRef", spec.SecretRef, []string{configv1.BasicAuthKey, configv1.BasicAuthAlternateKey}, func(value []byte) (err error) {
+		out.Users, err = htpasswd.Parse(value)
 		return err
 	})
 	return out
@@ -119,30 +118,6 @@ func (c *compiler) tokenHeader() string {
 		return strings.ToLower(string(jwt.FromHeader))
 	}
 	return ""
-}
-
-func (c *compiler) external(spec *configv1.ExternalAuth) *auth.External {
-	if spec == nil {
-		return nil
-	}
-	service := key.Resolve(c.policy.Namespace, spec.BackendRef.Namespace, spec.BackendRef.Name)
-	out := &auth.External{
-		Authority: fmt.Sprintf("%s.%s:%d", service.Name, service.Namespace, ptr.Deref(spec.BackendRef.Port, 0)),
-		GRPC:      spec.Protocol == configv1.ExternalAuthGRPC, Path: string(spec.Path), PathPrefix: string(spec.PathPrefix),
-		RequestHeaders: lower(spec.RequestHeaders), IdentityHeaders: lower(spec.IdentityHeaders),
-		Timeout: time.Duration(ptr.Deref(spec.TimeoutMilliseconds, defaultTimeoutMilliseconds)) * time.Millisecond,
-	}
-	if i := slices.Index(out.IdentityHeaders, c.tokenHeader()); i >= 0 && c.tokenHeader() != auth.Authorization {
-		c.identityHeader(fmt.Sprintf("spec.external.identityHeaders[%d]", i), spec.IdentityHeaders[i])
-	}
-	protocol := envoy.HTTP1
-	if out.GRPC {
-		protocol = envoy.HTTP2
-	}
-	var problem condition.Problem
-	out.Cluster, problem = c.env.Backend(spec.BackendRef, protocol)
-	c.unresolved("spec.external.backendRef", problem)
-	return out
 }
 
 func lower[T ~string](list []T) []string {

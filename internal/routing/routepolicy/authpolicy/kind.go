@@ -46,12 +46,14 @@ func references(o object.Object) []policy.Reference {
 	}
 	if spec.JWT != nil {
 		for i, p := range spec.JWT.Providers {
-			list.keys(providerKeysPath(i), p.Keys)
+			list.keys(providerPath(i)+".keys", p.Keys)
+			list.backend(providerPath(i)+".backendRef", p.BackendRef)
 		}
 	}
 	if spec.OIDC != nil {
 		list.local("spec.oidc.secretRef", object.Secret, spec.OIDC.SecretRef)
 		list.backend("spec.oidc.tokenEndpoint.backendRef", spec.OIDC.TokenEndpoint.BackendRef)
+		list.backend("spec.oidc.backendRef", spec.OIDC.BackendRef)
 		list.keys("spec.oidc.keys", spec.OIDC.Keys)
 	}
 	if spec.External != nil {
@@ -77,6 +79,9 @@ func (l *referenceList) local(path string, kind object.Kind, ref configv1.AuthOb
 }
 
 func (l *referenceList) backend(path string, ref gatewayv1.BackendObjectReference) {
+	if ref.Name == "" {
+		return
+	}
 	*l = append(*l, policy.Reference{
 		Path: path, To: gatewayv1.LocalObjectReference{Group: ptr.Deref(ref.Group, ""), Kind: ptr.Deref(ref.Kind, "Service"), Name: ref.Name},
 		Namespace: string(ptr.Deref(ref.Namespace, "")), Port: ptr.Deref(ref.Port, 0),

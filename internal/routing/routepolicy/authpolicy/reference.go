@@ -3,6 +3,8 @@ package authpolicy
 import (
 	"fmt"
 	"net/url"
+	"slices"
+	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/auth"
@@ -10,11 +12,16 @@ import (
 	"aether.io/aether/internal/routing/condition"
 )
 
-// secret passes an entry of a Secret to parse, or records why it cannot.
-func (c *compiler) secret(path string, ref configv1.AuthObjectReference, entry string, parse func([]byte) error) {
-	from := source{path: path, kind: object.Secret, name: string(ref.Name), entry: entry, reason: configv1.AuthPolicyReasonInvalidSecretRef}
+// secret passes the first of the entries that a Secret has to parse, or records why it cannot.
+func (c *compiler) secret(path string, ref configv1.AuthObjectReference, entries []string, parse func([]byte) error) {
+	from := source{path: path, kind: object.Secret, name: string(ref.Name), entry: strings.Join(entries, " or "), reason: configv1.AuthPolicyReasonInvalidSecretRef}
 	if s, exists := c.env.Secret(from.name); exists {
-		from.exists, from.value = true, s.Data[entry]
+		from.exists = true
+		for _, entry := range slices.Backward(entries) {
+			if value, has := s.Data[entry]; has {
+				from.entry, from.value = entry, value
+			}
+		}
 	}
 	c.read(from, parse)
 }
@@ -62,18 +69,41 @@ func (c *compiler) read(from source, parse func([]byte) error) {
 	c.unresolved(from.path, condition.Problemf(from.reason, "%s %s/%s %s", from.kind, c.policy.Namespace, from.name, why))
 }
 
-func (c *compiler) endpoint(path string, spec configv1.AuthEndpoint) auth.Endpoint {
-	u := c.url(path+".url", spec.URL)
+// discovery resolves the location of an issuer's metadata, if it is needed.
+func (c *compiler) discovery(path string, issuer configv1.JWTValue, spec configv1.IssuerDiscovery, needed bool) auth.Discovery {
+	if !needed {
+		if spec != (configv1.IssuerDiscovery{}) {
+			c.reject(path, "discoveryURL and backendRef have no effect, because nothing is left to discover; remove them")
+		}
+		return auth.Discovery{}
+	}
+	field, at := "discoveryURL", configv1.AuthEndpoint{URL: spec.DiscoveryURL, BackendRef: spec.BackendRef}
+	if at.URL == "" {
+		field, at.URL = "issuer", configv1.AuthURL(strings.TrimSuffix(string(issuer), "/")+"/.well-known/openid-configuration")
+	}
+	return auth.Discovery{Endpoint: c.endpoint(path, field, at), OtherHosts: c.env.ExternalNames()}
+}
+
+// endpoint resolves the URL in the named field under path, and the backendRef next to it.
+func (c *compiler) endpoint(path, field string, spec configv1.AuthEndpoint) auth.Endpoint {
+	u := c.url(path+"."+field, spec.URL)
 	if u == nil {
 		return auth.Endpoint{}
+	}
+	if spec.BackendRef.Name == "" {
+		c.unresolved(path+"."+field, c.env.ExternalHost(u.Hostname()))
+		return auth.Endpoint{URL: string(spec.URL)}
 	}
 	cluster, problem := c.env.Endpoint(spec.BackendRef, u)
 	c.unresolved(path+".backendRef", problem)
 	return auth.Endpoint{URL: string(spec.URL), Cluster: cluster}
 }
 
-// url parses a URL, or records why it is invalid and returns nil.
+// url parses a URL. It returns nil if the URL is absent, or if it is invalid, which it records.
 func (c *compiler) url(path string, text configv1.AuthURL) *url.URL {
+	if text == "" {
+		return nil
+	}
 	u, err := url.Parse(string(text))
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
 		c.reject(path, "%q is not a valid http or https URL", text)

@@ -12,16 +12,20 @@ func (c *compiler) token(spec *configv1.JWTAuth) *auth.Token {
 	if spec == nil {
 		return nil
 	}
-	out := &auth.Token{Header: c.tokenHeader(), Cookie: spec.FromCookie, Claims: c.claims("spec.jwt", spec.JWTClaims)}
+	out := &auth.Token{Header: c.tokenHeader(), Cookie: spec.FromCookie, AllowPreflights: spec.AllowPreflights, Claims: c.claims("spec.jwt", spec.JWTClaims)}
+	if spec.FromCookie != "" && c.policy.Spec.OIDC != nil { // with a session, the cookie would reach the backend unverified
+		c.reject("spec.jwt.fromCookie", "cannot be combined with oidc")
+	}
 	for i, p := range spec.Providers {
 		out.Providers = append(out.Providers, auth.Provider{
-			Issuer: string(p.Issuer), Audiences: texts(p.Audiences), Keys: c.keys(providerKeysPath(i), p.Keys),
+			Issuer: string(p.Issuer), Audiences: texts(p.Audiences), Keys: c.keys(providerPath(i)+".keys", p.Keys),
+			Discovery: c.discovery(providerPath(i), p.Issuer, p.IssuerDiscovery, p.Keys == configv1.JWTKeys{}),
 		})
 	}
 	return out
 }
 
-func providerKeysPath(i int) string { return fmt.Sprintf("spec.jwt.providers[%d].keys", i) }
+func providerPath(i int) string { return fmt.Sprintf("spec.jwt.providers[%d]", i) }
 
 func (c *compiler) keys(path string, spec configv1.JWTKeys) (out auth.Keys) {
 	parse := func(jwks []byte) (err error) {
@@ -30,10 +34,10 @@ func (c *compiler) keys(path string, spec configv1.JWTKeys) (out auth.Keys) {
 	}
 	switch {
 	case spec.Remote != nil:
-		out.Remote = c.endpoint(path+".remote", *spec.Remote)
+		out.Remote = c.endpoint(path+".remote", "url", *spec.Remote)
 	case spec.ConfigMapRef != nil:
 		c.configMap(path+".configMapRef", *spec.ConfigMapRef, configv1.JWKSKey, parse)
-	default:
+	case spec.Inline != "":
 		if err := parse([]byte(spec.Inline)); err != nil {
 			c.reject(path+".inline", "%v", err)
 		}
@@ -53,7 +57,7 @@ func (c *compiler) claims(path string, spec configv1.JWTClaims) (out auth.Claims
 			c.reject(path, "%s is listed more than once", name)
 		}
 		seen[name] = true
-		out.Headers = append(out.Headers, auth.ClaimHeader{Path: claimPath(h.Claim), Header: name})
+		out.Headers = append(out.Headers, auth.ClaimHeader{Path: claimPath(h.Claim), Header: name, Join: h.ListFormat == configv1.JWTListCommaSeparated})
 	}
 	return out
 }

@@ -24,7 +24,7 @@ spec:
 apiVersion: v1
 kind: Secret
 metadata: {name: users}
-stringData: {auth: "ann:{SHA}w0mcJylzCn+AfvuGdqkty2+KP48="}
+stringData: {users: "ann:{SHA}w0mcJylzCn+AfvuGdqkty2+KP48="}
 #### fixed
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway

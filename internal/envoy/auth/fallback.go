@@ -1,8 +1,6 @@
 package auth
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"strings"
 	"time"
 
@@ -16,26 +14,8 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// Login requires a session that began with the authorization code flow of OpenID Connect.
-//
-// Envoy's OAuth2 filter runs the flow and keeps the tokens in encrypted cookies, but it does not verify
-// them. It therefore passes the ID token to the JWT filter, which verifies it for every request.
-type Login struct {
-	Issuer                string
-	AuthorizationEndpoint string
-	TokenEndpoint         Endpoint
-	EndSessionEndpoint    string // may be empty
-	Keys                  Keys
-	ClientID              string
-	ClientSecret          string // SDS name
-	CookieSecret          string // SDS name, unique to the policy
-	SecretInBody          bool   // use client_secret_post instead of client_secret_basic
-	Scopes                []string
-	RedirectPath          string
-	LogoutPath            string
-	ForwardAccessToken    bool
-	Claims
-}
+// This file encodes a login for proxies of version 0.2.0, which have no auth service (ADR 0074). Envoy's OAuth2
+// filter runs the flow there, and passes the ID token to the JWT filter.
 
 const (
 	// idTokenHeader carries the ID token between the two filters. Backends do not receive it.
@@ -49,10 +29,11 @@ const (
 
 // idToken returns the check of the session's ID token (OpenID Connect Core 1.0, 3.1.3.7).
 func (l Login) idToken() *Token {
-	return &Token{Providers: []Provider{{Issuer: l.Issuer, Audiences: []string{l.ClientID}, Keys: l.Keys}}, Header: idTokenHeader, Claims: l.Claims}
+	return &Token{Providers: []Provider{l.Provider}, Header: idTokenHeader, Claims: l.Claims}
 }
 
-func (l Login) filter() *oauth2v3.OAuth2 {
+// fallbackLogin returns the OAuth2 filter, and adds its secrets to the policy's resources.
+func (b *builder) fallbackLogin(l *Login) *oauth2v3.OAuth2 {
 	// Other sites may link to the application, so the cookies cannot be Strict.
 	lax := &oauth2v3.CookieConfig{SameSite: oauth2v3.CookieConfig_LAX}
 	config := &oauth2v3.OAuth2Config{
@@ -61,8 +42,8 @@ func (l Login) filter() *oauth2v3.OAuth2 {
 		EndSessionEndpoint:    l.EndSessionEndpoint,
 		Credentials: &oauth2v3.OAuth2Credentials{
 			ClientId:       l.ClientID,
-			TokenSecret:    secret(l.ClientSecret),
-			TokenFormation: &oauth2v3.OAuth2Credentials_HmacSecret{HmacSecret: secret(l.CookieSecret)},
+			TokenSecret:    secret(b.publish("client-secret", l.ClientSecret)),
+			TokenFormation: &oauth2v3.OAuth2Credentials_HmacSecret{HmacSecret: secret(b.publish("cookie-key", l.CookieKey))},
 			CookieNames:    l.cookieNames(),
 		},
 		AuthType:            oauth2v3.OAuth2Config_BASIC_AUTH,
@@ -90,14 +71,8 @@ func (l Login) filter() *oauth2v3.OAuth2 {
 	return &oauth2v3.OAuth2{Config: config}
 }
 
-// cookiePrefix differs between policies, so that two policies on one host do not overwrite each other's sessions.
-func (l Login) cookiePrefix() string {
-	sum := sha256.Sum256([]byte(l.CookieSecret))
-	return "aether-" + hex.EncodeToString(sum[:4]) + "-"
-}
-
 func (l Login) cookieNames() *oauth2v3.OAuth2Credentials_CookieNames {
-	name := func(purpose string) string { return l.cookiePrefix() + purpose }
+	name := func(purpose string) string { return l.CookiePrefix + purpose }
 	return &oauth2v3.OAuth2Credentials_CookieNames{
 		BearerToken: name("access"), IdToken: name("id"), RefreshToken: name("refresh"),
 		OauthHmac: name("hmac"), OauthExpires: name("expires"), OauthNonce: name("nonce"), CodeVerifier: name("verifier"),

@@ -1,0 +1,13 @@
+package wire
+
+// The names that connect Envoy and the auth service of aether-proxy.
+const (
+	// AuthCluster is the bootstrap cluster of the service. The names of other clusters contain a slash.
+	AuthCluster = "aether-auth"
+
+	// AuthRuntimeKey is 100 in an Envoy that has AuthCluster, and otherwise unset.
+	AuthRuntimeKey = "aether.auth_service"
+
+	// CallClusterHeader names the cluster to which Envoy forwards a request of the service.
+	CallClusterHeader = "x-envoy-aether-cluster"
+)

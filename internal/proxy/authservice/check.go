@@ -1,0 +1,89 @@
+package authservice
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"aether.io/aether/internal/envoy/auth"
+)
+
+// decisionLifetime limits how long Envoy reuses a decision, and so how long a token outlives its key.
+const decisionLifetime = time.Minute
+
+// owner identifies the parties whose use of the service is limited.
+type owner struct {
+	namespace string
+	policy    string // <namespace>/<name>
+}
+
+// check is an [auth.Check] that is ready for requests.
+type check struct {
+	owner      owner
+	preflights bool // they pass unchecked
+	method     func(context.Context, *request) answer
+	log        rate.Sometimes
+}
+
+func (c *check) decide(ctx context.Context, r *request) answer {
+	if c.preflights && r.isPreflight() {
+		return allow(auth.Decision{Remove: []string{auth.Authorization}})
+	}
+	return c.method(ctx, r)
+}
+
+func (s *Service) load(name string) (*check, error) {
+	if c, known := s.checks.Get(name); known {
+		return c.(*check), nil
+	}
+	r := s.config.Secret(name)
+	if r == nil {
+		return nil, errors.New("the controller has not sent it")
+	}
+	spec, err := auth.DecodeCheck(r)
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.prepare(spec)
+	if err != nil {
+		return nil, err
+	}
+	s.checks.Add(name, c)
+	return c, nil
+}
+
+func (s *Service) prepare(spec auth.Check) (c *check, err error) {
+	c = &check{owner: owner{spec.Namespace, spec.Namespace + "/" + spec.Name}, log: rate.Sometimes{First: 5, Interval: logInterval}}
+	var tokens *bearer
+	if spec.Token != nil {
+		if tokens, err = newBearer(spec, s.client); err != nil {
+			return nil, err
+		}
+		c.method, c.preflights = tokens.check, spec.Token.AllowPreflights
+	}
+	switch {
+	case spec.External != nil:
+		c.method, c.preflights = external{spec.External, s.client.HTTP(spec.External.Endpoint)}.check, spec.External.AllowPreflights
+	case spec.Basic != nil:
+		c.method, c.preflights = newBasic(spec.Basic, c.owner, s.passwords).check, spec.Basic.AllowPreflights
+	case spec.Login != nil:
+		l, err := s.newLogin(spec, tokens)
+		if err != nil {
+			return nil, err
+		}
+		c.method, c.preflights = l.check, c.preflights || spec.Login.AllowPreflights
+	case tokens == nil:
+		return nil, errors.New("it has nothing to check")
+	}
+	return c, nil
+}
+
+// reusableUntil returns the expiry of a decision about a credential. A zero expiry of the credential means none.
+func reusableUntil(expiry time.Time) time.Time {
+	if limit := time.Now().Add(decisionLifetime); expiry.IsZero() || expiry.After(limit) {
+		return limit
+	}
+	return expiry
+}

@@ -1,0 +1,101 @@
+package authservice
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"aether.io/aether/internal/envoy/auth"
+)
+
+// external asks an HTTP authorization service about each request.
+type external struct {
+	*auth.External
+	client *http.Client
+}
+
+func (e external) check(ctx context.Context, r *request) answer {
+	ctx, cancel := context.WithTimeout(ctx, e.Timeout)
+	defer cancel()
+	a, err := e.ask(ctx, r)
+	if detailed, hasURL := errors.AsType[*url.Error](err); hasURL { // the URL may have the client's query
+		err = detailed.Err
+	}
+	if err != nil {
+		return fail(http.StatusServiceUnavailable, "The authorization service is unavailable.", fmt.Errorf("ask the authorization service: %w", err))
+	}
+	return a
+}
+
+func (e external) ask(ctx context.Context, r *request) (answer, error) {
+	target := cmp.Or(e.URL, "http://"+r.Authority+cmp.Or(e.Path, strings.TrimRight(e.PathPrefix, "/")+r.URI))
+	req, err := http.NewRequestWithContext(ctx, cmp.Or(e.Method, r.Method), target, http.NoBody)
+	if err != nil {
+		return answer{}, err
+	}
+	req.Header = e.headers(r)
+	resp, err := e.client.Do(req)
+	if err != nil {
+		return answer{}, err
+	}
+	defer resp.Body.Close()
+	cookies := resp.Header.Values("set-cookie") // they let the service start or renew a session
+	switch status := resp.StatusCode; {
+	case status == http.StatusOK, e.Any2xx && status/100 == 2:
+		a := answer{allowed: true, identity: http.Header{}, header: http.Header{}}
+		for _, name := range e.IdentityHeaders {
+			if values := resp.Header.Values(name); len(values) > 0 {
+				a.identity.Set(name, strings.Join(values, ","))
+			}
+		}
+		return a.with("set-cookie", cookies...), nil
+	case status < http.StatusOK, status >= http.StatusInternalServerError:
+		return answer{}, fmt.Errorf("status %d", status)
+	case status == http.StatusUnauthorized && e.SignInURL != "":
+		location, err := auth.SignInURL(e.SignInURL, r.Target)
+		return redirect(http.StatusFound, location).with("set-cookie", cookies...), err
+	}
+	body, err := io.ReadAll(resp.Body)
+	maps.DeleteFunc(resp.Header, func(name string, _ []string) bool { return endsHere(name) })
+	return answer{status: resp.StatusCode, header: resp.Header, body: string(body)}, err
+}
+
+// headers returns the headers of a check. It overwrites all that describe the request, so that a client cannot
+// ask about another one.
+func (e external) headers(r *request) http.Header {
+	out, chosen := http.Header{"User-Agent": {""}}, e.ClientHeaders() // an empty value suppresses Go's own
+	for name, values := range r.header {
+		// Many servers cannot tell X_Original_URL from X-Original-URL.
+		if !endsHere(name) && (e.AllHeaders && !strings.Contains(name, "_") || slices.Contains(chosen, strings.ToLower(name))) {
+			out[name] = values
+		}
+	}
+	if e.URL != "" { // a trusted proxy may have passed on the client's value, and Host no longer tells
+		out.Set("x-forwarded-host", r.Authority)
+	}
+	out.Set("x-forwarded-method", r.Method)
+	out.Set("x-forwarded-uri", r.URI)
+	out.Set("x-original-method", r.Method)
+	out.Set("x-original-url", r.URL())
+	if e.AllHeaders || e.SignInURL != "" {
+		out.Set("x-auth-request-redirect", r.URI)
+		out.Set("x-original-uri", r.URI)
+		out.Set("x-real-ip", r.client.Unmap().String())
+	}
+	return out
+}
+
+// endsHere reports whether a header concerns one connection, the body or Envoy, and is therefore not passed on.
+func endsHere(name string) bool {
+	name = strings.ToLower(name)
+	return strings.HasPrefix(name, "x-envoy-") || slices.Contains([]string{
+		"accept-encoding", "connection", "content-length", "expect", "host", "keep-alive", "proxy-connection", "te", "trailer", "transfer-encoding", "upgrade",
+	}, name)
+}

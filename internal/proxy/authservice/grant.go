@@ -1,0 +1,145 @@
+package authservice
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"golang.org/x/oauth2"
+
+	"aether.io/aether/internal/proxy/authservice/provider"
+	"aether.io/aether/internal/proxy/authservice/session"
+)
+
+const (
+	// defaultLifetime applies if the provider does not say when its tokens expire.
+	defaultLifetime = time.Hour
+	// maxMargin is how much earlier than its tokens a session expires, so that they are valid at the backend.
+	maxMargin = 10 * time.Second
+)
+
+var (
+	errUnavailable = errors.New("the provider is unavailable")
+	errRefused     = errors.New("the token endpoint refused the grant")
+)
+
+// requestTokens makes one call to the token endpoint.
+func (l *login) requestTokens(ctx context.Context, call func(context.Context, *oauth2.Config) (*oauth2.Token, error)) (*oauth2.Token, error) {
+	endpoint := l.TokenEndpoint
+	if endpoint.URL == "" {
+		metadata, err := l.client.Metadata(ctx, l.Provider)
+		if err == nil {
+			endpoint, err = provider.Locate(l.Provider, "token_endpoint", metadata.Token)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errUnavailable, err)
+		}
+	}
+	config := &oauth2.Config{ClientID: l.ClientID, ClientSecret: string(l.ClientSecret), Endpoint: oauth2.Endpoint{TokenURL: endpoint.URL, AuthStyle: oauth2.AuthStyleInHeader}}
+	if l.SecretInBody {
+		config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	}
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, oauth2.HTTPClient, l.client.HTTP(endpoint)), provider.Timeout)
+	defer cancel()
+	tokens, err := call(ctx, config)
+	if err != nil {
+		return nil, classify(err)
+	}
+	return tokens, nil
+}
+
+// classify describes the failure of a token request without the response's body, which may repeat credentials.
+func classify(err error) error {
+	failure, responded := errors.AsType[*oauth2.RetrieveError](err)
+	if !responded {
+		return fmt.Errorf("%w: %w", errUnavailable, err)
+	}
+	switch status := failure.Response.StatusCode; {
+	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout:
+		return fmt.Errorf("%w: the token endpoint responded with status %d", errUnavailable, status)
+	case failure.ErrorCode == "invalid_client", failure.ErrorCode == "unauthorized_client":
+		return fmt.Errorf("the token endpoint returned %s; check clientID, the client secret and clientAuthentication", failure.ErrorCode)
+	default:
+		return fmt.Errorf("%w with status %d and the error %.64q", errRefused, status, failure.ErrorCode)
+	}
+}
+
+// redeem exchanges an authorization code for a session (OpenID Connect Core 1.0, 3.1.3).
+func (v visit) redeem(ctx context.Context, code string, flow session.Flow) (session.Session, error) {
+	tokens, err := v.requestTokens(ctx, func(ctx context.Context, c *oauth2.Config) (*oauth2.Token, error) {
+		c.RedirectURL = v.absolute(v.RedirectPath)
+		return c.Exchange(ctx, code, oauth2.VerifierOption(flow.Verifier))
+	})
+	if err != nil {
+		return session.Session{}, err
+	}
+	s, c, err := v.newSession(ctx, tokens)
+	switch {
+	case err != nil:
+		return session.Session{}, err
+	case s.IDToken == "":
+		return session.Session{}, errors.New("the provider issued no ID token")
+	case c.text("nonce") != flow.Nonce:
+		return session.Session{}, errors.New("the ID token lacks the nonce of this login")
+	}
+	return s, nil
+}
+
+// refresh exchanges a session for its successor (OpenID Connect Core 1.0, 12).
+func (l *login) refresh(ctx context.Context, old session.Session) (session.Session, error) {
+	tokens, err := l.requestTokens(ctx, func(ctx context.Context, c *oauth2.Config) (*oauth2.Token, error) {
+		return c.TokenSource(ctx, &oauth2.Token{RefreshToken: old.RefreshToken}).Token() // keeps the refresh token if there is no new one
+	})
+	if err != nil {
+		return session.Session{}, err
+	}
+	if tokens.Extra("id_token") == old.IDToken { // some providers repeat it, even if it has expired
+		tokens = tokens.WithExtra(nil)
+	}
+	s, c, err := l.newSession(ctx, tokens)
+	if err != nil {
+		return session.Session{}, err
+	}
+	if s.IDToken == "" {
+		s.IDToken = old.IDToken
+	} else if before, err := readClaims(old.IDToken); err != nil || before.text("sub") != c.text("sub") {
+		return session.Session{}, errors.New("the refreshed ID token has another subject")
+	}
+	return s, nil
+}
+
+// newSession verifies a token response. If that has an ID token, newSession returns its claims too.
+func (l *login) newSession(ctx context.Context, tokens *oauth2.Token) (s session.Session, c claims, err error) {
+	if strings.ContainsFunc(tokens.AccessToken, func(r rune) bool { return r < ' ' || r > '~' }) { // RFC 6749, A.12
+		return s, c, errors.New("the access token has invalid characters")
+	}
+	if s.RefreshToken = tokens.RefreshToken; l.needsAccessToken() {
+		s.AccessToken = tokens.AccessToken
+	}
+	lifetime := defaultLifetime
+	if !tokens.Expiry.IsZero() {
+		lifetime = time.Until(tokens.Expiry)
+	}
+	if s.IDToken, _ = tokens.Extra("id_token").(string); s.IDToken != "" {
+		id, err := l.verifier.Verify(ctx, s.IDToken)
+		if err == nil {
+			c, err = readClaims(s.IDToken)
+		}
+		switch party := c.text("azp"); {
+		case err != nil:
+			return s, c, fmt.Errorf("verify the ID token: %w", err)
+		case id.Subject == "", party != "" && party != l.ClientID:
+			return s, c, errors.New("the ID token has no subject, or was issued to another client")
+		}
+		left := time.Until(id.Expiry)
+		if left <= 0 { // the clocks differ, and a session that has already expired would start a loop
+			left += clockSkew
+		}
+		lifetime = min(lifetime, left)
+	}
+	s.Expiry = time.Now().Add(lifetime - min(lifetime/10, maxMargin))
+	return s, c, nil
+}

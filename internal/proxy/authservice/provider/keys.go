@@ -1,0 +1,141 @@
+package provider
+
+import (
+	"context"
+	"crypto/rsa"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/go-jose/go-jose/v4"
+
+	"aether.io/aether/internal/envoy/auth"
+)
+
+// These limits bound the work that one token causes.
+const (
+	maxRSABits  = 8192
+	maxAttempts = 16 // keys to try for a token
+)
+
+// ErrSignature means that a token is malformed, or that no key of the provider has signed it.
+var ErrSignature = errors.New("no key of the issuer has signed the token")
+
+// Algorithms returns the accepted signature algorithms, which all use public keys.
+func Algorithms[T ~string]() []T {
+	return []T{"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"}
+}
+
+// Keys verifies the signatures of one provider.
+type Keys struct {
+	client   *Client
+	provider auth.Provider
+	local    *keySet // nil if the keys are fetched
+}
+
+// Keys returns the keys of a provider. It does no I/O.
+func (c *Client) Keys(p auth.Provider) (keys *Keys, err error) {
+	keys = &Keys{client: c, provider: p}
+	if p.Keys.Local != "" {
+		keys.local, err = parseKeys([]byte(p.Keys.Local))
+	}
+	return keys, err
+}
+
+// VerifySignature returns the payload of a token. If no known key fits, it fetches the keys again (OpenID
+// Connect Core 1.0, 10.1.1).
+func (k *Keys) VerifySignature(ctx context.Context, token string) ([]byte, error) {
+	signed, err := jose.ParseSignedCompact(token, Algorithms[jose.SignatureAlgorithm]())
+	if err != nil {
+		return nil, ErrSignature
+	}
+	if k.local != nil {
+		return k.local.verify(signed)
+	}
+	remote, err := k.remote(ctx)
+	if err != nil {
+		return nil, err
+	}
+	known, err := remote.get(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	if payload, err := known.verify(signed); err == nil {
+		return payload, nil
+	}
+	if newer, err := remote.get(ctx, known); err == nil && newer != known {
+		return newer.verify(signed)
+	}
+	return nil, ErrSignature
+}
+
+func (k *Keys) remote(ctx context.Context) (*document[keySet], error) {
+	client, from := k.client, k.provider.Keys.Remote
+	if from.URL == "" {
+		metadata, err := client.Metadata(ctx, k.provider)
+		if err != nil {
+			return nil, err
+		}
+		if from, err = Locate(k.provider, "jwks_uri", metadata.Keys); err != nil {
+			return nil, err
+		}
+	}
+	return documentFor(client, from, func(ctx context.Context) (*keySet, error) {
+		body, err := client.get(ctx, from)
+		if err != nil {
+			return nil, err
+		}
+		set, err := parseKeys(body)
+		if err != nil {
+			return nil, fmt.Errorf("read %s: %w", from.URL, err)
+		}
+		return set, nil
+	}), nil
+}
+
+type keySet []jose.JSONWebKey
+
+// parseKeys returns the public signature keys of a set, and ignores all others (RFC 7517, 5).
+func parseKeys(text []byte) (*keySet, error) {
+	var in struct {
+		Keys []map[string]json.RawMessage `json:"keys"`
+	}
+	if err := json.Unmarshal(text, &in); err != nil {
+		return nil, err
+	}
+	var set keySet
+	for _, members := range in.Keys {
+		// Certificates and their thumbprints are not needed, and some providers encode them wrongly.
+		maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool { return strings.HasPrefix(name, "x5") })
+		var key jose.JSONWebKey
+		if plain, err := json.Marshal(members); err == nil && key.UnmarshalJSON(plain) == nil && usable(key) {
+			set = append(set, key)
+		}
+	}
+	if len(set) == 0 {
+		return nil, errors.New("the key set has no public signature key")
+	}
+	return &set, nil
+}
+
+func usable(key jose.JSONWebKey) bool {
+	public, isRSA := key.Key.(*rsa.PublicKey)
+	return key.IsPublic() && (key.Use == "" || key.Use == "sig") && (!isRSA || public.N.BitLen() <= maxRSABits)
+}
+
+func (s *keySet) verify(signed *jose.JSONWebSignature) ([]byte, error) {
+	header := signed.Signatures[0].Header
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	candidates := slices.DeleteFunc(slices.Clone(*s), func(key jose.JSONWebKey) bool {
+		return differ(key.KeyID, header.KeyID) || differ(key.Algorithm, header.Algorithm)
+	})
+	for _, key := range candidates[:min(len(candidates), maxAttempts)] {
+		if payload, err := signed.Verify(key.Key); err == nil {
+			return payload, nil
+		}
+	}
+	return nil, ErrSignature
+}

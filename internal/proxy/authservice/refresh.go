@@ -1,0 +1,112 @@
+package authservice
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+	"k8s.io/utils/lru"
+
+	"aether.io/aether/internal/proxy/authservice/session"
+)
+
+const (
+	// The result of a refresh is kept for the requests that a browser sends before it receives the new cookie.
+	outcomeLifetime = 2 * time.Minute
+	maxOutcomeBytes = 16 << 20
+	outcomeOverhead = 512
+	maxSuccessors   = 16 // kept results to follow, if they have expired too
+
+	// retryDelay paces a client that waits for the session that another proxy has refreshed.
+	retryDelay = 500 * time.Millisecond
+)
+
+// renew decides about a request whose session has expired. anonymous handles it if the session has ended.
+func (v visit) renew(ctx context.Context, old session.Session, anonymous func(context.Context) answer) answer {
+	s, err := v.refreshes.get(ctx, v.login, old)
+	if err == nil {
+		err = v.jar.Save(s)
+	}
+	switch {
+	case err == nil:
+		return v.admit(s)
+	case errors.Is(err, errUnavailable):
+		return providerFailed(err)
+	case !errors.Is(err, errRefused):
+		a := anonymous(ctx)
+		a.err = fmt.Errorf("refresh a session: %w", err)
+		return a
+	}
+	// Another proxy may just have used the refresh token, so the cookies must stay. A page can pass through the
+	// provider. Other requests are repeated until the browser has that proxy's response.
+	page := v.request.mayNavigate() && v.request.Method == http.MethodGet
+	if page || v.request.header.Get("upgrade") != "" || !v.jar.MayRetry(old) {
+		return anonymous(ctx)
+	}
+	select {
+	case <-time.After(retryDelay):
+	case <-ctx.Done():
+	}
+	return redirect(http.StatusTemporaryRedirect, v.absolute(v.request.URI))
+}
+
+// refreshes makes sure that this proxy refreshes a session only once, because a refresh token may be valid once.
+type refreshes struct {
+	running  singleflight.Group
+	outcomes *lru.Cache
+	bytes    atomic.Int64
+}
+
+type outcome struct {
+	session session.Session
+	err     error
+	at      time.Time
+}
+
+func (o outcome) size() int64 {
+	return int64(outcomeOverhead + len(o.session.IDToken) + len(o.session.AccessToken) + len(o.session.RefreshToken))
+}
+
+func newRefreshes() *refreshes {
+	r := &refreshes{}
+	r.outcomes = lru.NewWithEvictionFunc(0, func(_ lru.Key, o any) { r.bytes.Add(-o.(outcome).size()) })
+	return r
+}
+
+// get returns the newest successor of a session.
+func (r *refreshes) get(ctx context.Context, l *login, s session.Session) (session.Session, error) {
+	start := time.Now()
+	for range maxSuccessors {
+		o := r.successor(ctx, l, s)
+		if s = o.session; o.err != nil || l.current(s) || !o.at.Before(start) {
+			return s, o.err
+		}
+	}
+	return session.Session{}, errRefused
+}
+
+func (r *refreshes) successor(ctx context.Context, l *login, old session.Session) outcome {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%x %d %s", l.CookieKey, old.Expiry.UnixMilli(), old.RefreshToken))
+	key := string(sum[:])
+	result, _, _ := r.running.Do(key, func() (any, error) {
+		if o, known := r.outcomes.Get(key); known && time.Since(o.(outcome).at) < outcomeLifetime {
+			return o, nil
+		}
+		s, err := l.refresh(context.WithoutCancel(ctx), old) // the new token must not be lost if the client leaves
+		o := outcome{s, err, time.Now()}
+		if !errors.Is(err, errUnavailable) {
+			r.outcomes.Remove(key)
+			r.outcomes.Add(key, o)
+			for r.bytes.Add(o.size()); r.bytes.Load() > maxOutcomeBytes; {
+				r.outcomes.RemoveOldest()
+			}
+		}
+		return o, nil
+	})
+	return result.(outcome)
+}

@@ -1,0 +1,70 @@
+package authservice
+
+import (
+	"net/http"
+	"net/netip"
+	"strings"
+
+	authv3 "github.com/envoyproxy/go-control-plane/envoy/service/auth/v3"
+
+	"aether.io/aether/internal/envoy/auth"
+)
+
+// request is a client's request without its body.
+type request struct {
+	auth.Target
+	header http.Header
+	client netip.Addr
+}
+
+func readRequest(in *authv3.CheckRequest) *request {
+	r := &request{header: http.Header{}, Target: auth.Target{Scheme: "http"}}
+	for _, h := range in.GetAttributes().GetRequest().GetHttp().GetHeaderMap().GetHeaders() {
+		switch name, value := h.GetKey(), string(h.GetRawValue()); {
+		case name == ":method":
+			r.Method = value
+		case name == ":authority":
+			r.Authority = value
+		case name == ":path":
+			r.URI = escapeNonASCII(value)
+		case !strings.HasPrefix(name, ":"):
+			r.header.Add(name, value)
+		}
+	}
+	// Several proxies in front may each add a value. The first is the client's.
+	if first, _, _ := strings.Cut(r.header.Get("x-forwarded-proto"), ","); strings.EqualFold(strings.TrimSpace(first), "https") {
+		r.Scheme = "https"
+	}
+	r.client, _ = netip.ParseAddr(in.GetAttributes().GetSource().GetAddress().GetSocketAddress().GetAddress())
+	return r
+}
+
+// escapeNonASCII makes a request's URI valid, so that it can be part of a redirect.
+func escapeNonASCII(uri string) string {
+	const digits = "0123456789ABCDEF"
+	out := make([]byte, 0, len(uri))
+	for _, c := range []byte(uri) {
+		if c <= ' ' || c > '~' {
+			out = append(out, '%', digits[c>>4], digits[c&15])
+		} else {
+			out = append(out, c)
+		}
+	}
+	return string(out)
+}
+
+// value returns all lines of a header, joined as in Envoy's cache of decisions.
+func (r *request) value(name string) string { return strings.Join(r.header.Values(name), ",") }
+
+func (r *request) isPreflight() bool {
+	return r.Method == http.MethodOptions && r.header.Get("origin") != "" && r.header.Get("access-control-request-method") != "" &&
+		r.header.Get("upgrade") == ""
+}
+
+// mayNavigate reports whether the client could show a login page. Scripts, images and WebSockets cannot.
+func (r *request) mayNavigate() bool {
+	mode := r.header.Get("sec-fetch-mode")
+	// A navigation that a service worker passes on has another mode, but keeps Upgrade-Insecure-Requests.
+	page := mode == "" || mode == "navigate" || mode == "same-origin" && r.header.Get("upgrade-insecure-requests") != ""
+	return page && r.header.Get("upgrade") == "" && !strings.HasPrefix(r.header.Get("content-type"), "application/grpc")
+}

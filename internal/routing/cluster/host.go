@@ -1,0 +1,31 @@
+package cluster
+
+import (
+	"net/netip"
+	"strings"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
+)
+
+// ExternalNames reports whether a Gateway allows backends that its proxies find through DNS.
+func (t *Clusters) ExternalNames(c *incremental.Node, gw key.Name) bool {
+	return t.settings.Get(c, gw).ExternalNames
+}
+
+// CheckHost returns a problem if a policy must not name a host without a Service. The rules are those for an
+// ExternalName Service. Proxies check the addresses of a name when they connect.
+func (t *Clusters) CheckHost(c *incremental.Node, gw key.Name, host string) condition.Problem {
+	switch ip, err := netip.ParseAddr(host); {
+	case err == nil && envoy.IsGuarded(ip), strings.EqualFold(host, "localhost"):
+		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "%s is a local address; set backendRef to a Service", host)
+	case !t.ExternalNames(c, gw):
+		return condition.Problemf(gatewayv1.RouteReasonRefNotPermitted,
+			"proxies may not connect to %s; set backendRef to a Service, or set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s", host, gw)
+	}
+	return condition.Problem{}
+}

@@ -1,0 +1,47 @@
+package authpolicy
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/key"
+)
+
+func (c *compiler) external(spec *configv1.ExternalAuth) *auth.External {
+	if spec == nil {
+		return nil
+	}
+	service := key.Resolve(c.policy.Namespace, spec.BackendRef.Namespace, spec.BackendRef.Name)
+	out := &auth.External{
+		Authority: fmt.Sprintf("%s.%s:%d", service.Name, service.Namespace, ptr.Deref(spec.BackendRef.Port, 0)),
+		GRPC:      spec.Protocol == configv1.ExternalAuthGRPC, Path: string(spec.Path), PathPrefix: string(spec.PathPrefix), Method: spec.Method,
+		RequestHeaders: lower(spec.RequestHeaders), AllHeaders: spec.AllRequestHeaders, IdentityHeaders: lower(spec.IdentityHeaders),
+		Any2xx: spec.AllowAny2xx, SignInURL: spec.SignInURL, AllowPreflights: spec.AllowPreflights,
+		Timeout: time.Duration(ptr.Deref(spec.TimeoutMilliseconds, defaultTimeoutMilliseconds)) * time.Millisecond,
+	}
+	if i := slices.Index(out.IdentityHeaders, c.tokenHeader()); i >= 0 && c.tokenHeader() != auth.Authorization {
+		c.identityHeader(fmt.Sprintf("spec.external.identityHeaders[%d]", i), spec.IdentityHeaders[i])
+	}
+	if _, err := auth.SignInURL(spec.SignInURL, auth.Target{}); spec.SignInURL != "" && err != nil {
+		c.reject("spec.external.signInURL", "%v", err)
+	}
+	if spec.URL != "" {
+		out.Endpoint = c.endpoint("spec.external", "url", configv1.AuthEndpoint{URL: spec.URL, BackendRef: spec.BackendRef})
+		return out
+	}
+	protocol := envoy.HTTP1
+	if out.GRPC {
+		protocol = envoy.HTTP2
+	}
+	var problem condition.Problem
+	out.Cluster, problem = c.env.Backend(spec.BackendRef, protocol)
+	c.unresolved("spec.external.backendRef", problem)
+	return out
+}

@@ -1,0 +1,95 @@
+//go:build component
+
+package auth_test
+
+import (
+	"net/http"
+	"sync"
+	"testing"
+	"time"
+
+	"aether.io/aether/test/framework/authserver"
+	"aether.io/aether/test/framework/wait"
+)
+
+func TestRefresh(t *testing.T) {
+	runCases(t, map[string]func(*testing.T, *rig){
+		"without an ID token":  testRefreshWithoutIDToken,
+		"parallel requests":    testParallelRefresh,
+		"two proxies":          testRefreshOnTwoProxies,
+		"a cached session":     testCachedSessionExpires,
+		"during an outage":     testRefreshDuringOutage,
+		"with another subject": testRefreshWithAnotherSubject,
+	})
+}
+
+func testRefreshWithoutIDToken(t *testing.T, r *rig) {
+	s := r.site(t, "no-id", `claimHeaders: [{claim: sub, header: X-User}]`)
+	s.expired(t, authserver.Behavior{NoIDToken: true})
+	for range 3 {
+		s.direct().expect(t, 200, s.page, nil).expectReceived(t, "x-user", "user")
+	}
+	s.expectCalls(t, "/token", 2)
+}
+
+func testParallelRefresh(t *testing.T, r *rig) {
+	s := r.site(t, "parallel", "")
+	s.expired(t, authserver.Behavior{})
+	old := s.cookies(t)
+	request := func() {
+		got := r.expect(t, 200, "http://parallel.test/", old)
+		if got.header.Get("Set-Cookie") == "" || got.header.Get("Cache-Control") != "private" {
+			t.Errorf("the response lacks the new session, or may be cached: %v", got.header)
+		}
+	}
+	var requests sync.WaitGroup
+	for range 6 {
+		requests.Go(request)
+	}
+	requests.Wait()
+	request() // a late one
+	s.expectCalls(t, "/token", 2)
+}
+
+// A request with the old cookie reaches the second proxy after the first has used the refresh token.
+func testRefreshOnTwoProxies(t *testing.T, r *rig) {
+	s, other := r.site(t, "replicas", ""), newRig(t)
+	other.apply(t, s.manifests...)
+	second := s.through(other)
+	second.client.Jar = s.client.Jar
+	s.expired(t, authserver.Behavior{})
+	old := s.cookies(t)
+	s.direct().expect(t, 200, s.page, nil)
+	if got := s.through(other).direct().expect(t, http.StatusTemporaryRedirect, s.page, old); got.header.Get("Location") != s.page {
+		t.Errorf("the script is sent to %q, want it to repeat its request", got.header.Get("Location"))
+	}
+	second.direct().expect(t, 200, s.page, headers{"Sec-Fetch-Mode": "cors"})
+
+	s.next(t, "https://replicas.test/oauth2/logout")
+	second.next(t, s.next(t, s.next(t, s.page))) // one proxy begins a login, and the other completes it
+	s.direct().expect(t, 200, s.page, nil)
+}
+
+func testCachedSessionExpires(t *testing.T, r *rig) {
+	s := r.site(t, "demoted", `requiredClaims: [{claim: role, values: [admin]}]`)
+	s.Set(authserver.Behavior{Lifetime: 2 * time.Second, Claims: claims{"role": "admin"}})
+	s.expect(t, 200, s.page, nil)
+	s.Set(authserver.Behavior{})
+	wait.Equal(t, "the refresh removes the role", 403, func() int { return s.get(t, s.page, nil).status })
+	s.direct().expect(t, 403, s.page, nil) // the denial has delivered the new session
+	s.expectCalls(t, "/authorize", 1)
+}
+
+func testRefreshDuringOutage(t *testing.T, r *rig) {
+	s := r.site(t, "outage", "")
+	s.expired(t, authserver.Behavior{Down: true})
+	s.direct().expect(t, 503, s.page, nil)
+	s.Set(authserver.Behavior{})
+	s.direct().expect(t, 200, s.page, nil)
+}
+
+func testRefreshWithAnotherSubject(t *testing.T, r *rig) {
+	s := r.site(t, "subject", "")
+	s.expired(t, authserver.Behavior{Claims: claims{"sub": "other"}})
+	s.direct().expect(t, 302, s.page, nil)
+}

@@ -1,0 +1,141 @@
+package authserver
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"crypto/rand"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+	"golang.org/x/oauth2"
+)
+
+// Claims holds the JSON members of a token.
+type Claims = map[string]any
+
+// Behavior is what an [Issuer] does next.
+type Behavior struct {
+	Claims    Claims            // added to each token, or replacing its own
+	Metadata  map[string]string // replaces members of the discovery document
+	Lifetime  time.Duration     // of access tokens; 0 means an hour
+	NoIDToken bool
+	Down      bool // every response is 503
+}
+
+// Issuer is an OpenID Connect provider that, unlike a [Provider], can misbehave. It logs in every browser
+// without asking. Each code and each refresh token is valid once.
+type Issuer struct {
+	URL string
+
+	mu       sync.Mutex
+	behavior Behavior
+	key      jose.JSONWebKey
+	grants   map[string]url.Values // the authorization request of each code, and nil for each refresh token
+	calls    map[string]int        // by path
+}
+
+// NewIssuer returns a provider whose endpoints are /authorize, /token, /keys and /logout of a URL without a path.
+func NewIssuer(at string) *Issuer {
+	i := &Issuer{URL: at, grants: map[string]url.Values{}, calls: map[string]int{}}
+	i.Rotate()
+	return i
+}
+
+// Set replaces the behavior.
+func (i *Issuer) Set(b Behavior) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.behavior = b
+}
+
+// Rotate replaces the signing key.
+func (i *Issuer) Rotate() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.key = jose.JSONWebKey{Key: ed25519.NewKeyFromSeed([]byte(rand.Text() + rand.Text())[:ed25519.SeedSize]), KeyID: rand.Text()}
+}
+
+// Calls returns the number of requests for a path.
+func (i *Issuer) Calls(path string) int {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.calls[path]
+}
+
+// Token returns a new signed token.
+func (i *Issuer) Token() string {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.sign("")
+}
+
+func (i *Issuer) sign(nonce string) string {
+	claims := Claims{"iss": i.URL, "sub": "user", "aud": ClientID, "exp": time.Now().Add(time.Hour).Unix(), "jti": rand.Text(), "nonce": nonce}
+	maps.Copy(claims, i.behavior.Claims)
+	signer, _ := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: i.key}, nil) // the key is valid
+	token, _ := jwt.Signed(signer).Claims(claims).Serialize()                            // an empty token fails the test
+	return token
+}
+
+func (i *Issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.calls[r.URL.Path]++; i.behavior.Down {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	switch query := r.URL.Query(); r.URL.Path {
+	case "/.well-known/openid-configuration":
+		document := map[string]string{
+			"issuer": i.URL, "authorization_endpoint": i.URL + "/authorize", "token_endpoint": i.URL + "/token",
+			"jwks_uri": i.URL + "/keys", "end_session_endpoint": i.URL + "/logout",
+		}
+		maps.Copy(document, i.behavior.Metadata)
+		_ = json.NewEncoder(w).Encode(document)
+	case "/keys":
+		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{i.key.Public()}})
+	case "/authorize":
+		code := rand.Text()
+		i.grants[code] = query
+		http.Redirect(w, r, query.Get("redirect_uri")+"?"+url.Values{"code": {code}, "state": query["state"]}.Encode(), http.StatusFound)
+	case "/token":
+		i.serveTokens(w, r)
+	default:
+		http.NotFound(w, r)
+	}
+}
+
+func (i *Issuer) serveTokens(w http.ResponseWriter, r *http.Request) {
+	type response struct {
+		Error     string `json:"error,omitempty"`
+		Access    string `json:"access_token,omitempty"`
+		Type      string `json:"token_type,omitempty"`
+		ID        string `json:"id_token,omitempty"`
+		Refresh   string `json:"refresh_token,omitempty"`
+		ExpiresIn int    `json:"expires_in,omitempty"`
+	}
+	grant := cmp.Or(r.PostFormValue("code"), r.PostFormValue("refresh_token"))
+	asked, valid := i.grants[grant]
+	delete(i.grants, grant)
+	if asked != nil {
+		valid = asked.Get("redirect_uri") == r.PostFormValue("redirect_uri") &&
+			asked.Get("code_challenge") == oauth2.S256ChallengeFromVerifier(r.PostFormValue("code_verifier"))
+	}
+	if id, secret, _ := r.BasicAuth(); !valid || id != ClientID || secret != ClientSecret {
+		w.WriteHeader(http.StatusBadRequest)
+		_ = json.NewEncoder(w).Encode(response{Error: "invalid_grant"})
+		return
+	}
+	out := response{Access: i.sign(""), Type: "Bearer", Refresh: rand.Text(), ExpiresIn: int(cmp.Or(i.behavior.Lifetime, time.Hour).Seconds())}
+	if i.grants[out.Refresh] = nil; !i.behavior.NoIDToken {
+		out.ID = i.sign(asked.Get("nonce"))
+	}
+	_ = json.NewEncoder(w).Encode(out)
+}
