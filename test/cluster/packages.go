@@ -65,6 +65,30 @@ func InstallPackages(ctx context.Context, profile Profile, progress io.Writer) e
 	if err != nil || len(names) == 0 {
 		return err
 	}
+	if err := installDebian(ctx, names, progress); err != nil {
+		return err
+	}
+	if names, err := missing(profile, os.Stat); err != nil || len(names) > 0 {
+		return errors.Join(fmt.Errorf("packages were installed but their expected files are missing: %s", strings.Join(names, ", ")), err)
+	}
+	return nil
+}
+
+// InstallCommands installs the Debian package of each command that is not in PATH.
+func InstallCommands(ctx context.Context, packageOf map[string]string, progress io.Writer) error {
+	var names []string
+	for _, command := range slices.Sorted(maps.Keys(packageOf)) {
+		if _, err := exec.LookPath(command); err != nil {
+			names = append(names, packageOf[command])
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return installDebian(ctx, names, progress)
+}
+
+func installDebian(ctx context.Context, names []string, progress io.Writer) error {
 	if _, err := exec.LookPath("apt-get"); err != nil || os.Geteuid() != 0 {
 		return fmt.Errorf("missing: %s (install them, or run as root on Debian)", strings.Join(names, ", "))
 	}
@@ -75,9 +99,6 @@ func InstallPackages(ctx context.Context, profile Profile, progress io.Writer) e
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("apt-get %s: %w\n%s", strings.Join(args, " "), err, out)
 		}
-	}
-	if names, err := missing(profile, os.Stat); err != nil || len(names) > 0 {
-		return errors.Join(fmt.Errorf("packages were installed but their expected files are missing: %s", strings.Join(names, ", ")), err)
 	}
 	return nil
 }
