@@ -28,6 +28,7 @@ type gatewaySetup struct {
 	scopes           string
 	policies         bool // all numbered routes but route 0 have a policy
 	https            []httpsListener
+	extra            string // further manifests, each after a separator
 }
 
 // runningGateway is a running gatewaySetup.
@@ -85,6 +86,7 @@ func (s gatewaySetup) writeManifests(dir string) error {
 	for i := 1; s.policies && i < gatewayRoutes; i++ {
 		fmt.Fprintf(&text, policy, i)
 	}
+	text.WriteString(s.extra)
 	measured := strings.Replace(route(0), host(0), host(0)+`, "*.wild.example.com"`, 1)
 	partial := strings.NewReplacer(host(gatewayRoutes), fallThroughHost, "value: /", "value: /other").Replace(route(gatewayRoutes))
 	return errors.Join(

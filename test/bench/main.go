@@ -47,7 +47,7 @@ func main() {
 	flag.StringVar(&o.envoy, "envoy", os.Getenv("AETHER_ENVOY"), "path of Envoy")
 	flag.StringVar(&o.nginx, "nginx", "nginx", "proxy: path of nginx, or its name in PATH")
 	flag.IntVar(&o.edits, "edits", 40, "number of timed changes in each measurement")
-	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all but policy and prices; with -baseline: standalone,routes,policy)
+	flag.StringVar(&o.only, "only", "", `comma-separated benchmarks to run (default: all but policy, auth and prices; with -baseline: standalone,routes,policy)
   standalone  start time, memory and propagation of a new route in standalone mode, as the routes grow to -largest
   memory      the controller's memory on Kubernetes, as the routes grow to -largest (not with -cluster)
   collector   request latency while the telemetry collector is up, down or hung
@@ -57,6 +57,7 @@ func main() {
   routes      propagation of a new route on Kubernetes, with the mesh enabled and policies present
   edits       the API server's share of that propagation, and responses while a route is edited (routes runs this with -cluster)
   policy      CPU time per request of a route without a policy, next to routes with policies
+  auth        CPU time per request with a password, a session or a token, next to an open route
   burst       status writes when many routes are created at once
   rest        the controller's CPU and memory use with many routes
   meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
@@ -128,7 +129,7 @@ type benchmark func(context.Context, options) error
 // benchmarks returns the benchmarks by their names in -only.
 func benchmarks(o options) map[string]benchmark {
 	all := map[string]benchmark{
-		"standalone": growth, "proxy": proxyCost, "tls": tlsCost, "prices": prices, "policy": policyCost, "scale": scale,
+		"standalone": growth, "proxy": proxyCost, "tls": tlsCost, "prices": prices, "policy": policyCost, "auth": authCost, "scale": scale,
 		"collector": func(ctx context.Context, o options) error { return withCollectors(ctx, o.envoy) },
 	}
 	for _, name := range []string{"routes", "edits", "memory", "burst", "rest", "meshconfig", "fleet"} {

@@ -83,8 +83,32 @@ func (c *comparison) row(format func(cost float64) string) string {
 type runningProxy struct {
 	port, pid int
 	logs      func() string
-	tls       *tls.Config // nil for cleartext
-	reconnect bool        // each request opens a new connection
+	tls       *tls.Config   // nil for cleartext
+	reconnect bool          // each request opens a new connection
+	template  *http.Request // if set, it supplies the host and the headers of each request
+	others    []int         // further processes whose CPU time counts
+}
+
+func (p runningProxy) cpu() (total time.Duration, err error) {
+	for _, pid := range append([]int{p.pid}, p.others...) {
+		used, readErr := rig.TreeCPU(pid)
+		total, err = total+used, errors.Join(err, readErr)
+	}
+	return total, err
+}
+
+// templated gives each request the host and the headers of a template, if there is one.
+type templated struct {
+	*http.Transport
+	template *http.Request
+}
+
+func (t templated) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.template != nil {
+		r = r.WithContext(r.Context())
+		r.Host, r.Header = t.template.Host, t.template.Header
+	}
+	return t.Transport.RoundTrip(r)
 }
 
 // slice returns the proxy's CPU time per request in one slice. It first opens new connections, because their
@@ -96,7 +120,7 @@ func (p runningProxy) slice(ctx context.Context, host string) (time.Duration, er
 		if p.tls != nil {
 			transport.DialContext = (&tls.Dialer{Config: p.tls}).DialContext
 		}
-		clients[i] = &http.Client{Timeout: 5 * time.Second, Transport: transport}
+		clients[i] = &http.Client{Timeout: 5 * time.Second, Transport: templated{transport, p.template}}
 	}
 	defer func() {
 		for _, c := range clients {
@@ -108,9 +132,9 @@ func (p runningProxy) slice(ctx context.Context, host string) (time.Duration, er
 		requests = handshakesPerSlice
 	}
 	connectErr := sendRequests(ctx, clients, p.port, host, 1)
-	before, beforeErr := rig.TreeCPU(p.pid)
+	before, beforeErr := p.cpu()
 	loadErr := sendRequests(ctx, clients, p.port, host, requests/sliceClients)
-	after, afterErr := rig.TreeCPU(p.pid)
+	after, afterErr := p.cpu()
 	return (after - before) / time.Duration(requests), errors.Join(connectErr, beforeErr, loadErr, afterErr)
 }
 
