@@ -74,6 +74,8 @@ nav:
           - guides/rewrites.md
           - guides/grpc-and-tcp.md
           - guides/login.md
+          - guides/passwords.md
+          - guides/forward-auth.md
           - guides/rate-limit.md
           - guides/migrate.md
       - Mesh:
@@ -121,6 +123,7 @@ nav:
           - reference/migration.md
       - Policies and settings:
           - reference/authpolicy.md
+          - reference/oidc.md
           - reference/trafficpolicy.md
           - reference/accesspolicy.md
           - reference/gatewayparameters.md
