@@ -125,7 +125,7 @@ func (s Scope) Resource() (*resource.Resource, error) {
 
 // filterConfig returns the per-filter configuration of the whole scope.
 func (s Scope) filterConfig() (map[string]*anypb.Any, error) {
-	var chains stage.Set
+	chains := stage.Set{Table: s.Table}
 	for _, v := range s.VirtualHosts {
 		for i := range v.Routes {
 			chains.Add(v.Routes[i].Chains, v.Host)

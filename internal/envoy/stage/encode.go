@@ -56,6 +56,7 @@ func Select(chains []Chain, host string) (map[string]*anypb.Any, error) {
 
 // Set collects the chains of one route scope. The zero value is empty.
 type Set struct {
+	Table string // the scope's route table
 	// Rerouted means that a request can move to another route of the scope after its filters were created.
 	// Every request then passes the stages.
 	Rerouted bool
@@ -70,7 +71,7 @@ func (s *Set) Add(chains []Chain, host string) {
 		if s.instances[c.Stage] == nil {
 			s.instances[c.Stage], s.used = map[string]Chain{}, true
 		}
-		s.instances[c.Stage][c.instance(host)] = c
+		s.instances[c.Stage][c.instance(host)] = c.bindCounter(s.Table, host)
 	}
 }
 

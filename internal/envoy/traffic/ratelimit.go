@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/tokenbucket"
 )
 
 // RateLimit is a token bucket for all requests of a route, or one for each client address or header value.
@@ -31,8 +32,8 @@ type RateLimit struct {
 
 // Clients choose the keys, so these two limits bound the memory of a rate limit.
 const (
-	maxKeys      = 4096 // Envoy forgets the least recently used
-	maxKeyLength = 1024 // longer header values share the bucket of requests without the header
+	maxKeys      = tokenbucket.MaxKeys // Envoy forgets the least recently used
+	maxKeyLength = 1024                // longer header values share the bucket of requests without the header
 )
 
 // keysFootprint is charged for a limit with keys, in bytes. It assumes a few hundred clients.
@@ -89,6 +90,9 @@ func limitChain(at stage.Stage, limits []RateLimit) ([]stage.Chain, error) {
 		keyed += int64(len(m.GetDescriptors()))
 	}
 	chain, err := stage.New(at, filters...)
+	if m := counter(&packer, limits); m != nil && err == nil {
+		chain, err = chain.WithCounter(m)
+	}
 	chain.Stateful, chain.Footprint = true, chain.Footprint+keyed*keysFootprint
 	return []stage.Chain{chain}, errors.Join(packer.Err(), err)
 }
@@ -124,9 +128,13 @@ func (l RateLimit) key(packer *wire.Packer) (*routev3.RateLimit_Action, string) 
 		value := fmt.Sprintf("request.headers[%q]", strings.ToLower(l.Header))
 		// Reading a missing header is an error, which yields no key. No request has the header ":none".
 		expression := fmt.Sprintf(`size(%[1]s) <= %[2]d ? %[1]s : request.headers[":none"]`, value, maxKeyLength)
-		return &routev3.RateLimit_Action{ActionSpecifier: &routev3.RateLimit_Action_Extension{
-			Extension: packer.Extension("envoy.rate_limit_descriptors.expr", &exprv3.Descriptor{DescriptorKey: key, ExprSpecifier: &exprv3.Descriptor_Text{Text: expression}}),
-		}}, key
+		return expressionAction(packer, key, expression), key
 	}
 	return nil, ""
+}
+
+func expressionAction(packer *wire.Packer, key, expression string) *routev3.RateLimit_Action {
+	return &routev3.RateLimit_Action{ActionSpecifier: &routev3.RateLimit_Action_Extension{
+		Extension: packer.Extension("envoy.rate_limit_descriptors.expr", &exprv3.Descriptor{DescriptorKey: key, ExprSpecifier: &exprv3.Descriptor_Text{Text: expression}}),
+	}}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	authv3 "github.com/envoyproxy/go-control-plane/envoy/service/auth/v3"
+	rlsv3 "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
@@ -28,6 +29,7 @@ import (
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/unixsocket"
 	"aether.io/aether/internal/proxy/authservice/provider"
+	"aether.io/aether/internal/proxy/ratelimit"
 )
 
 const (
@@ -94,6 +96,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	defer s.client.Close()
 	server := grpc.NewServer(grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
 	authv3.RegisterAuthorizationServer(server, s)
+	rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New()) // Envoy uses one cluster for both
 	defer context.AfterFunc(ctx, server.Stop)()
 	if err := server.Serve(socket); err != nil && !errors.Is(err, grpc.ErrServerStopped) {
 		return fmt.Errorf("auth service: serve %s: %w", s.config.Socket, err)

@@ -151,6 +151,7 @@ func TestTrafficPolicy(t *testing.T) {
 	t.Run("circuit breaker", w.circuitBreaker)
 	t.Run("health checks", w.healthChecks)
 	t.Run("buckets survive endpoint changes", w.bucketsSurviveEndpointChanges)
+	t.Run("buckets survive route changes", w.bucketsSurviveRouteChanges)
 	t.Run("streamed responses", w.streamedResponses)
 	t.Run("gRPC retries", w.grpcRetries)
 	t.Run("extreme values", w.extremeValues)

@@ -44,6 +44,45 @@ func (w *policyRig) bucketsSurviveEndpointChanges(t *testing.T) {
 	}
 }
 
+func (w *policyRig) bucketsSurviveRouteChanges(t *testing.T) {
+	at, revision := startSpare(t), 0
+	// change replaces the route scope. The new route has the same policy, but its own buckets.
+	change := func() {
+		revision++
+		host := fmt.Sprint("other", revision)
+		text := strings.Replace(route("spare", "spare"), "hostnames: [", "hostnames: [alias-"+host+".example.com, ", 1) + route(host, "spare")
+		if _, err := w.Apply(t.Context(), "spare.yaml", strings.ReplaceAll(text, ", {name: known}", "")+service("spare", "http", at, ready)); err != nil {
+			t.Fatal(err)
+		}
+		w.until(t, "200", func() string { return w.send(t, host, "/", nil) })
+	}
+	for _, tc := range []struct {
+		per          string
+		spent, fresh []string // headers
+	}{
+		{"Route", nil, nil},
+		{"ClientAddress", []string{"X-Forwarded-For", "192.0.2.1"}, []string{"X-Forwarded-For", "192.0.2.2"}},
+		{"Header, header: X-Key", []string{"X-Key", "a"}, []string{"X-Key", "b"}},
+		{"Header, header: X-Absent", nil, []string{"X-Absent", "a"}},
+	} {
+		expect := func(want, host string, header []string) {
+			t.Helper()
+			if got := w.send(t, host, "/", strings.NewReader("body"), header...); !strings.HasPrefix(got, want) {
+				t.Errorf("per %s, %s, %q: got %.40s, want %s", tc.per, host, header, got, want)
+			}
+		}
+		w.setPolicy(t, "Gateway", "web", "rateLimits: [{requests: 3, unit: Hour, per: "+tc.per+"}]")
+		for _, want := range []string{"200", "200", "200", "429"} {
+			change()
+			expect(want, "pool", tc.spent)  // only other routes changed
+			expect(want, "spare", tc.spent) // the route itself changed
+		}
+		if tc.fresh != nil {
+			expect("200", "pool", tc.fresh)
+		}
+	}
+}
+
 // extremeValues checks that Envoy accepts the values at the limits of the CRD, for HTTP/1.1 and HTTP/2 backends.
 func (w *policyRig) extremeValues(t *testing.T) {
 	const most, longest = "2147483647", "99999h99999h99999h99999h"

@@ -1,0 +1,35 @@
+package stage
+
+import (
+	"testing"
+
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	servicev3 "github.com/envoyproxy/go-control-plane/envoy/config/ratelimit/v3"
+	limitv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/local_ratelimit/v3"
+	ratelimitv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/ratelimit/v3"
+	"google.golang.org/protobuf/proto"
+
+	"aether.io/aether/test/framework/must"
+)
+
+// Envoy would skip the filters behind a counter.
+func TestJoinedChainsKeepOnlyAFinalCounter(t *testing.T) {
+	service := &corev3.GrpcService{TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: "c"}}}
+	var chains []Chain
+	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {
+		c := must.Get(New(Limit, &limitv3.LocalRateLimit{StatPrefix: name}))(t)
+		c.Name, c.Stateful = name, true
+		chains = append(chains, must.Get(c.WithCounter(&ratelimitv3.RateLimit{RateLimitService: &servicev3.RateLimitServiceConfig{GrpcService: service}}))(t))
+	}
+	joined, _ := Arrange(chains)
+	set := Set{Table: "table"}
+	set.Add(joined, "host")
+	filters := set.instances[Limit][joined[0].instance("host")].filters
+	if len(filters) != len(chains)+1 {
+		t.Fatalf("got %d filters, want each limit and one counter", len(filters))
+	}
+	var got ratelimitv3.RateLimit
+	if err := proto.Unmarshal(filters[len(chains)].config, &got); err != nil || got.GetDomain() != "table|g|host" {
+		t.Errorf("the last filter has the domain %q, %v", got.GetDomain(), err)
+	}
+}
