@@ -18,6 +18,11 @@ requests:
   send: GET http://shop.example.com/report
   headers: {echo-fail: "9"}
   expect: {status: 503, backend: shop, copies: {shop: 3}}
+- name: on a GRPCRoute, 503 also stands for UNAVAILABLE
+  send: POST http://grpc.example.com/shop.Cart/Get
+  protocol: HTTP/2
+  headers: {echo-header: "grpc-status: 14"}
+  expect: {backend: shop, copies: {shop: 3}}
 statuses:
 - object: TrafficPolicy/default/defaults
   parent: web
