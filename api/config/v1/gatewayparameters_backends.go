@@ -45,6 +45,11 @@ type BackendPolicy struct {
 	// parameters set false, a Gateway cannot override it. Default false.
 	// +optional
 	AllowExternalNames *bool `json:"allowExternalNames,omitempty"`
+
+	// Whether a TrafficPolicy may use TLS to backends without verifying their certificates. If the GatewayClass's
+	// parameters set false, a Gateway cannot override it. Default false.
+	// +optional
+	AllowUnverifiedTLS *bool `json:"allowUnverifiedTLS,omitempty"`
 }
 
 // OutlierDetection configures the ejection of failing endpoints.
@@ -57,15 +62,20 @@ type OutlierDetection struct {
 	Enabled *bool `json:"enabled,omitempty"`
 }
 
+// permission returns a setting that is false by default, and that a GatewayClass can deny to its Gateways.
+func permission(class, gateway *bool) *bool {
+	if class != nil && !*class {
+		return class
+	}
+	return pick(false, gateway, class)
+}
+
 // effectiveBackends leaves IdleTimeoutSeconds nil if it is unset, because its default depends on the
 // backend's protocol.
 func effectiveBackends(c, g *BackendPolicy) *BackendPolicy {
-	external := pick(false, g.AllowExternalNames, c.AllowExternalNames)
-	if c.AllowExternalNames != nil && !*c.AllowExternalNames {
-		external = c.AllowExternalNames
-	}
 	return &BackendPolicy{
-		AllowExternalNames:         external,
+		AllowExternalNames:         permission(c.AllowExternalNames, g.AllowExternalNames),
+		AllowUnverifiedTLS:         permission(c.AllowUnverifiedTLS, g.AllowUnverifiedTLS),
 		ConnectTimeoutMilliseconds: pick(1500, g.ConnectTimeoutMilliseconds, c.ConnectTimeoutMilliseconds),
 		IdleTimeoutSeconds:         cmp.Or(g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		TCPKeepalive:               effectiveKeepalive(orZero(c.TCPKeepalive), orZero(g.TCPKeepalive)),

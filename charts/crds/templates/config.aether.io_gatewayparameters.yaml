@@ -99,6 +99,11 @@ spec:
                       can reach most addresses that the proxy can reach, without a ReferenceGrant. If the GatewayClass's
                       parameters set false, a Gateway cannot override it. Default false.
                     type: boolean
+                  allowUnverifiedTLS:
+                    description: |-
+                      Whether a TrafficPolicy may use TLS to backends without verifying their certificates. If the GatewayClass's
+                      parameters set false, a Gateway cannot override it. Default false.
+                    type: boolean
                   connectTimeoutMilliseconds:
                     description: |-
                       Milliseconds to wait for a connection before trying another endpoint. TLS connections get 1000

@@ -31,8 +31,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          TrafficPolicy configures compression, limits, timeouts, retries and load balancing for HTTP and gRPC
-          requests on Gateways. Each rule uses only the most specific policy that targets it.
+          TrafficPolicy configures limits, timeouts, rewrites, responses and backend connections for HTTP and gRPC
+          requests on Gateways. By default, each rule uses only the most specific policy that targets it.
         properties:
           apiVersion:
             description: |-
@@ -54,6 +54,27 @@ spec:
           spec:
             description: Targets of the policy, and the settings for their requests.
             properties:
+              backendTLS:
+                description: |-
+                  TLS without verification, for backends that have no BackendTLSPolicy. The Gateway's parameters must set
+                  backends.allowUnverifiedTLS.
+                properties:
+                  insecureSkipVerify:
+                    description: Accepts any certificate. Must be true.
+                    type: boolean
+                    x-kubernetes-validations:
+                    - message: must be true; use a BackendTLSPolicy to verify certificates
+                      rule: self
+                  serverName:
+                    description: 'Server name (SNI) to send. Default: the external
+                      name of an ExternalName Service, or else none.'
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
+                required:
+                - insecureSkipVerify
+                type: object
               binding:
                 description: Applies the policy even where a more specific one exists.
                   That policy cannot replace or lift its settings.
@@ -119,6 +140,178 @@ spec:
                     type: integer
                 required:
                 - algorithms
+                type: object
+              directResponse:
+                description: Response to send instead of calling a backend. AuthPolicies
+                  and rate limits apply first.
+                properties:
+                  body:
+                    description: Text of the response, which is sent unchanged.
+                    maxLength: 32768
+                    type: string
+                  contentType:
+                    description: Content-Type of body. Default text/plain; charset=utf-8.
+                    maxLength: 256
+                    minLength: 1
+                    type: string
+                  statusCode:
+                    description: Status of the response. For 300 to 399, use redirects
+                      instead.
+                    format: int32
+                    maximum: 599
+                    minimum: 200
+                    type: integer
+                required:
+                - statusCode
+                type: object
+              errorPages:
+                description: Pages for the error responses of HTTPRoutes. The first
+                  that lists a status applies.
+                items:
+                  description: ErrorPage replaces the body of error responses, and
+                    keeps their status.
+                  properties:
+                    backendRef:
+                      description: Service that supplies the page. If it fails, the
+                        client gets body, or else the original response.
+                      properties:
+                        group:
+                          default: ""
+                          description: |-
+                            Group is the group of the referent. For example, "gateway.networking.k8s.io".
+                            When unspecified or empty string, core API group is inferred.
+                          maxLength: 253
+                          pattern: ^$|^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          type: string
+                        kind:
+                          default: Service
+                          description: |-
+                            Kind is the Kubernetes resource kind of the referent. For example
+                            "Service".
+
+                            Defaults to "Service" when not specified.
+
+                            ExternalName services can refer to CNAME DNS records that may live
+                            outside of the cluster and as such are difficult to reason about in
+                            terms of conformance. They also may not be safe to forward to (see
+                            CVE-2021-25740 for more information). Implementations SHOULD NOT
+                            support ExternalName Services.
+
+                            Support: Core (Services with a type other than ExternalName)
+
+                            Support: Implementation-specific (Services with type ExternalName)
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-zA-Z]([-a-zA-Z0-9]*[a-zA-Z0-9])?$
+                          type: string
+                        name:
+                          description: Name is the name of the referent.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: |-
+                            Namespace is the namespace of the backend. When unspecified, the local
+                            namespace is inferred.
+
+                            Note that when a namespace different than the local namespace is specified,
+                            a ReferenceGrant object is required in the referent namespace to allow that
+                            namespace's owner to accept the reference. See the ReferenceGrant
+                            documentation for details.
+
+                            Support: Core
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        port:
+                          description: |-
+                            Port specifies the destination port number to use for this resource.
+                            Port is required when the referent is a Kubernetes Service. In this
+                            case, the port number is the service port number, not the target port.
+                            For other resources, destination port might be derived from the referent
+                            resource or this field.
+                          format: int32
+                          maximum: 65535
+                          minimum: 1
+                          type: integer
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: Must have port for Service reference
+                        rule: '(size(self.group) == 0 && self.kind == ''Service'')
+                          ? has(self.port) : true'
+                    body:
+                      description: Text of the response, which is sent unchanged.
+                      maxLength: 32768
+                      type: string
+                    codes:
+                      description: Statuses that get the page, whether they come from
+                        a backend or from the proxy.
+                      items:
+                        format: int32
+                        maximum: 599
+                        minimum: 400
+                        type: integer
+                      maxItems: 200
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                    contentType:
+                      description: Content-Type of body. Default text/plain; charset=utf-8.
+                      maxLength: 256
+                      minLength: 1
+                      type: string
+                    path:
+                      description: Path to request from backendRef. Default /.
+                      maxLength: 1024
+                      pattern: ^/[!"$-~]*$
+                      type: string
+                  required:
+                  - codes
+                  type: object
+                  x-kubernetes-validations:
+                  - message: body or backendRef must be set
+                    rule: has(self.body) || has(self.backendRef)
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: atomic
+              grpcWeb:
+                description: Lets GRPCRoutes serve gRPC-Web calls.
+                properties:
+                  allowCredentials:
+                    description: Lets those pages send cookies.
+                    type: boolean
+                  allowOrigins:
+                    description: Other origins whose pages may call the route, as
+                      in the CORS filter of an HTTPRoute. Default none.
+                    items:
+                      description: |-
+                        The CORSOrigin MUST NOT be a relative URI, and it MUST follow the URI syntax and
+                        encoding rules specified in RFC3986.  The CORSOrigin MUST include both a
+                        scheme ("http" or "https") and a scheme-specific-part, or it should be a single '*' character.
+                        URIs that include an authority MUST include a fully qualified domain name or
+                        IP address as the host.
+                      maxLength: 253
+                      minLength: 1
+                      pattern: (^\*$)|(^(http(s)?):\/\/(((\*\.)?([a-zA-Z0-9\-]+\.)*[a-zA-Z0-9-]+|\*)(:([0-9]{1,5}))?)$)
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: set
+                  exposeHeaders:
+                    description: Response metadata that those pages may read, in addition
+                      to the gRPC status.
+                    items:
+                      description: KeyName is the name of a header, cookie or query
+                        parameter.
+                      maxLength: 256
+                      pattern: ^[A-Za-z0-9_.-]+$
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                 type: object
               healthCheck:
                 description: Probes that each proxy sends to each endpoint.
@@ -279,6 +472,66 @@ spec:
                 maxItems: 4
                 type: array
                 x-kubernetes-list-type: atomic
+              redirects:
+                description: Redirects with capture groups. The first that matches
+                  applies, before directResponse and rewrites.
+                items:
+                  description: Redirect sends the client to another URL if the path
+                    matches a regular expression.
+                  properties:
+                    dropQuery:
+                      description: Discards the request's query. By default, it is
+                        kept, after any query in path.
+                      type: boolean
+                    hostname:
+                      description: 'Host of the new URL. Default: that of the request.'
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      type: string
+                    path:
+                      description: |-
+                        New path, with an optional query. $1 to $9 stand for the pattern's groups, $0 for the whole path, and $$ for
+                        a dollar sign.
+                      maxLength: 1024
+                      minLength: 1
+                      type: string
+                    pattern:
+                      description: RE2 expression that must match the whole path,
+                        without the query. The path is not percent-decoded.
+                      maxLength: 1024
+                      minLength: 1
+                      type: string
+                    port:
+                      description: 'Port of the new URL. Default: the well-known port
+                        of scheme if that is set, or else the listener''s port.'
+                      format: int32
+                      maximum: 65535
+                      minimum: 1
+                      type: integer
+                    scheme:
+                      description: 'Scheme of the new URL. Default: that of the request.'
+                      enum:
+                      - http
+                      - https
+                      type: string
+                    statusCode:
+                      description: Status of the response. Default 302.
+                      enum:
+                      - 301
+                      - 302
+                      - 303
+                      - 307
+                      - 308
+                      format: int32
+                      type: integer
+                  required:
+                  - path
+                  - pattern
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
               retry:
                 description: Retries for rules without a retry field. They apply to
                   all methods, including POST.
@@ -306,6 +559,78 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: set
+                type: object
+              rewrites:
+                description: Path rewrites with capture groups. The first that matches
+                  applies, in place of a rule's own path rewrite.
+                items:
+                  description: Rewrite replaces the paths that match a regular expression.
+                  properties:
+                    dropQuery:
+                      description: Discards the request's query. By default, it is
+                        kept, after any query in path.
+                      type: boolean
+                    path:
+                      description: |-
+                        New path, with an optional query. $1 to $9 stand for the pattern's groups, $0 for the whole path, and $$ for
+                        a dollar sign.
+                      maxLength: 1024
+                      minLength: 1
+                      type: string
+                    pattern:
+                      description: RE2 expression that must match the whole path,
+                        without the query. The path is not percent-decoded.
+                      maxLength: 1024
+                      minLength: 1
+                      type: string
+                  required:
+                  - path
+                  - pattern
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
+              sessionCookie:
+                description: Cookie sessions for rules without sessionPersistence.
+                properties:
+                  domain:
+                    description: Domain attribute. By default, only the request's
+                      host gets the cookie.
+                    maxLength: 253
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
+                  maxAgeSeconds:
+                    description: Lifetime of the session, in seconds. By default,
+                      it lasts until the browser closes.
+                    format: int32
+                    maximum: 34560000
+                    minimum: 1
+                    type: integer
+                  name:
+                    description: 'Name of the cookie. Default: a different name for
+                      each rule.'
+                    maxLength: 256
+                    pattern: ^[A-Za-z0-9_.-]+$
+                    type: string
+                  path:
+                    description: 'Path attribute. Default: the longest path that covers
+                      all matches of the rule.'
+                    maxLength: 1024
+                    pattern: ^/[!-:<-~]*$
+                    type: string
+                  sameSite:
+                    description: SameSite attribute. None implies secure. Default
+                      Lax.
+                    enum:
+                    - Lax
+                    - Strict
+                    - None
+                    type: string
+                  secure:
+                    description: Sets the Secure attribute on HTTP listeners too,
+                      for TLS that ends at a load balancer.
+                    type: boolean
                 type: object
               targetRefs:
                 description: |-
@@ -375,6 +700,12 @@ spec:
                 properties:
                   backendRequest:
                     description: Time for one attempt. 0s disables it.
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                    type: string
+                  idle:
+                    description: |-
+                      Time without data in either direction that ends a request, WebSocket or gRPC stream. It replaces the Gateway's
+                      stream idle timeout, and also applies to rules with their own timeouts. 0s disables it.
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
                   request:

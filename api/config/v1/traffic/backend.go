@@ -1,5 +1,21 @@
 package trafficv1
 
+import gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+// BackendTLS encrypts connections to backends without verifying their certificates.
+//
+// +kubebuilder:object:generate=true
+type BackendTLS struct {
+	// Accepts any certificate. Must be true.
+	// +required
+	// +kubebuilder:validation:XValidation:rule="self",message="must be true; use a BackendTLSPolicy to verify certificates"
+	InsecureSkipVerify bool `json:"insecureSkipVerify"`
+
+	// Server name (SNI) to send. Default: the external name of an ExternalName Service, or else none.
+	// +optional
+	ServerName *gatewayv1.PreciseHostname `json:"serverName,omitempty"`
+}
+
 // LoadBalancer selects the endpoint for each request.
 //
 // +kubebuilder:object:generate=true

@@ -5,8 +5,8 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 )
 
-// TrafficPolicy configures compression, limits, timeouts, retries and load balancing for HTTP and gRPC
-// requests on Gateways. Each rule uses only the most specific policy that targets it.
+// TrafficPolicy configures limits, timeouts, rewrites, responses and backend connections for HTTP and gRPC
+// requests on Gateways. By default, each rule uses only the most specific policy that targets it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=trafficpolicies,scope=Namespaced
@@ -93,6 +93,41 @@ type TrafficPolicySpec struct {
 	// Probes that each proxy sends to each endpoint.
 	// +optional
 	HealthCheck *HealthCheck `json:"healthCheck,omitempty"`
+
+	// TLS without verification, for backends that have no BackendTLSPolicy. The Gateway's parameters must set
+	// backends.allowUnverifiedTLS.
+	// +optional
+	BackendTLS *BackendTLS `json:"backendTLS,omitempty"`
+
+	// Cookie sessions for rules without sessionPersistence.
+	// +optional
+	SessionCookie *SessionCookie `json:"sessionCookie,omitempty"`
+
+	// Redirects with capture groups. The first that matches applies, before directResponse and rewrites.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	Redirects []Redirect `json:"redirects,omitempty"`
+
+	// Path rewrites with capture groups. The first that matches applies, in place of a rule's own path rewrite.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	Rewrites []Rewrite `json:"rewrites,omitempty"`
+
+	// Response to send instead of calling a backend. AuthPolicies and rate limits apply first.
+	// +optional
+	DirectResponse *DirectResponse `json:"directResponse,omitempty"`
+
+	// Pages for the error responses of HTTPRoutes. The first that lists a status applies.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	ErrorPages []ErrorPage `json:"errorPages,omitempty"`
+
+	// Lets GRPCRoutes serve gRPC-Web calls.
+	// +optional
+	GRPCWeb *GRPCWeb `json:"grpcWeb,omitempty"`
 }
 
 // Compression configures the compression of responses.
@@ -203,6 +238,11 @@ type Timeouts struct {
 	// Time for one attempt. 0s disables it.
 	// +optional
 	BackendRequest *gatewayv1.Duration `json:"backendRequest,omitempty"`
+
+	// Time without data in either direction that ends a request, WebSocket or gRPC stream. It replaces the Gateway's
+	// stream idle timeout, and also applies to rules with their own timeouts. 0s disables it.
+	// +optional
+	Idle *gatewayv1.Duration `json:"idle,omitempty"`
 }
 
 // Retry has the meaning of the retry field of an HTTPRoute rule.
