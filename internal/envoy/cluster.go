@@ -30,6 +30,8 @@ type Cluster struct {
 	External External // unless zero, it replaces the Endpoints
 	// RouteRetry omits the default retry policy, which would override that of a route.
 	RouteRetry bool
+	// Unverified selects TLS that accepts any certificate, unless TLS is set.
+	Unverified bool
 	Origin     []object.Key
 }
 
@@ -81,7 +83,7 @@ func (c Cluster) check() error {
 			return err
 		}
 	}
-	if c.TLS != nil && c.Peers.exist() {
+	if (c.TLS != nil || c.Unverified) && c.Peers.exist() {
 		return invalid("TLS", "cannot be combined with endpoints in the mesh")
 	}
 	if c.Protocol == TCP && c.Peers.exist() && c.Caller == "" {
@@ -112,7 +114,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 			EdsConfig:   wire.ADS(endpointWait),
 			ServiceName: c.Peers.EndpointsName(c.Name),
 		},
-		ConnectTimeout:                c.Pool.connectTimeout(c.TLS != nil || c.Peers.exist()),
+		ConnectTimeout:                c.Pool.connectTimeout(c.TLS != nil || c.Unverified || c.Peers.exist()),
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
 		LbPolicy:                      clusterv3.Cluster_LEAST_REQUEST,
 		CircuitBreakers: &clusterv3.CircuitBreakers{Thresholds: []*clusterv3.CircuitBreakers_Thresholds{{
@@ -142,9 +144,12 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 		m.AltStatName = strings.ReplaceAll(c.Name, ".", "_")
 	}
 	if c.TLS != nil {
-		if m.TransportSocket, err = c.TLS.transportSocket(c.Protocol); err != nil {
-			return nil, withOrigin(c.Origin, within("cluster "+c.Name+": TLS", err))
-		}
+		m.TransportSocket, err = c.TLS.transportSocket(c.Protocol)
+	} else if c.Unverified {
+		m.TransportSocket, err = c.unverifiedSocket()
+	}
+	if err != nil {
+		return nil, withOrigin(c.Origin, within("cluster "+c.Name+": TLS", err))
 	}
 	if c.Peers.exist() {
 		if err := c.Peers.configureTransport(m, c.Protocol, c.Caller); err != nil {

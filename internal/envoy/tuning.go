@@ -20,6 +20,7 @@ type Tuning struct {
 	Balancer    Balancer
 	Breaker     CircuitBreaker
 	HealthCheck HealthCheck
+	ServerName  ServerName // for [Cluster.Unverified]
 }
 
 // Balancer selects the endpoint for each request.
@@ -60,7 +61,7 @@ type HealthCheck struct {
 }
 
 func (t Tuning) check() error {
-	return cmp.Or(within("load balancer", t.Balancer.Validate()), within("health check", t.HealthCheck.Validate()))
+	return cmp.Or(within("load balancer", t.Balancer.Validate()), within("health check", t.HealthCheck.Validate()), within("server name", t.ServerName.Validate()))
 }
 
 // Validate returns an *InvalidError, without an Origin, if Envoy would reject the balancer.

@@ -76,7 +76,8 @@ func (t UpstreamTLS) transportSocket(p Protocol) (*corev3.TransportSocket, error
 	return socket, packer.Err()
 }
 
-func (t UpstreamTLS) commonContext(p Protocol) *tlsv3.CommonTlsContext {
+// protocolContext returns the TLS versions and the ALPN for a backend.
+func protocolContext(p Protocol) *tlsv3.CommonTlsContext {
 	common := &tlsv3.CommonTlsContext{
 		TlsParams: &tlsv3.TlsParameters{
 			TlsMinimumProtocolVersion: tlsv3.TlsParameters_TLSv1_2,
@@ -90,6 +91,11 @@ func (t UpstreamTLS) commonContext(p Protocol) *tlsv3.CommonTlsContext {
 		common.AlpnProtocols = []string{"h2"}
 	case TCP: // the application protocol is unknown
 	}
+	return common
+}
+
+func (t UpstreamTLS) commonContext(p Protocol) *tlsv3.CommonTlsContext {
+	common := protocolContext(p)
 	validation := &tlsv3.CertificateValidationContext{}
 	for _, n := range t.Names {
 		validation.MatchTypedSubjectAltNames = append(validation.MatchTypedSubjectAltNames, n.matcher())

@@ -130,7 +130,7 @@ func (g *generator) object(k object.Key) object.Object {
 			RouteScopes: maybe(g, pick(g, configv1.RouteScopesAuto, configv1.RouteScopesSingle, configv1.RouteScopesPerHost)),
 			Clients:     maybe(g, g.clients()),
 			AccessLogs:  maybe(g, configv1.GatewayAccessLogs{RequestHeaders: []configv1.LoggedHeaderName{"Referer"}}),
-			Backends:    maybe(g, configv1.BackendPolicy{AllowExternalNames: maybe(g, g.IntN(4) > 0)}),
+			Backends:    maybe(g, configv1.BackendPolicy{AllowExternalNames: maybe(g, g.IntN(4) > 0), AllowUnverifiedTLS: maybe(g, true)}),
 		}}
 	case object.AuthPolicy:
 		return g.authPolicy(m)

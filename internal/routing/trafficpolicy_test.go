@@ -43,6 +43,7 @@ func (g *generator) trafficPolicy(m metav1.ObjectMeta) *trafficv1.TrafficPolicy 
 		LoadBalancer: maybe(g, trafficv1.LoadBalancer{Type: pick(g, trafficv1.LoadBalancerRandom, trafficv1.LoadBalancerRoundRobin)}),
 	}}
 	o.Spec.Binding, o.Spec.Merge = g.IntN(3) == 0, g.IntN(2) == 0
+	g.addAction(&o.Spec)
 	for range g.IntN(3) {
 		o.Spec.RateLimits = append(o.Spec.RateLimits, trafficv1.RateLimit{Requests: 1, Unit: trafficv1.RateLimitHour, Per: maybe(g, trafficv1.RateLimitPerClientAddress)})
 	}

@@ -16,8 +16,8 @@ func (g *Graph) Try(s scope.Scope, of resource.Name, quarantined map[object.Key]
 	g.quarantine(quarantined)
 	// A policy that fails closed would remove the backends and filters of its routes, and hide their faults.
 	var omitted []object.Key
-	for k := range g.quarantined {
-		if kind, _ := Describe(k.Kind); kind.FailClosed {
+	for k, older := range g.quarantined {
+		if kind, _ := Describe(k.Kind); kind.FailClosed || older == nil && len(kind.Essential) > 0 {
 			omitted = append(omitted, k)
 			g.translator.Delete(k)
 		}

@@ -44,6 +44,7 @@ backends:
   tcpKeepalive: {idleSeconds: 60, intervalSeconds: 10, probes: 3}
   retryBufferKiB: 1024
   allowExternalNames: false
+  allowUnverifiedTLS: false
   outlierDetection: {enabled: true}
   http2: {streamWindowKiB: 128, connectionWindowKiB: 16384}
 drainSeconds: 600
@@ -71,7 +72,7 @@ routeScopes: Auto
 			"{backends: {idleTimeoutSeconds: 0, tcpKeepalive: {idleSeconds: 20, intervalSeconds: 10, probes: 5}}}",
 		},
 		"a Gateway can allow external names": {"", "{backends: {allowExternalNames: true}}", "{backends: {allowExternalNames: true}}"},
-		"a GatewayClass can forbid them":     {"{backends: {allowExternalNames: false}}", "{backends: {allowExternalNames: true}}", "{}"},
+		"a GatewayClass can forbid them":     {"{backends: {allowExternalNames: false, allowUnverifiedTLS: false}}", "{backends: {allowExternalNames: true, allowUnverifiedTLS: true}}", "{}"},
 		"maps are replaced, even by an empty map": {
 			"{service: {annotations: {a: b}}, dedicated: {podTemplate: {labels: {a: b}}}}",
 			"{service: {annotations: {c: d}}, dedicated: {podTemplate: {labels: {}}}}",

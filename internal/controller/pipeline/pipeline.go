@@ -456,6 +456,9 @@ func quarantineMessage(k object.Key, v quarantine.Entry) string {
 		effect = "requests to the policy's targets fail"
 	case v.Fallback == nil && kind.IsPolicy():
 		effect = "the policy is ignored, because it has no last known good version"
+		if len(kind.Essential) > 0 {
+			effect += ", and requests to its targets fail if it sets one of " + strings.Join(kind.Essential, ", ")
+		}
 	case v.Fallback == nil:
 		effect = "the route is not served, because it has no last known good version"
 	}

@@ -32,6 +32,9 @@ func (s share) preflights() []*routev3.Route {
 	if s.CORS == nil {
 		return nil
 	}
+	if s.CORS.GRPCWeb {
+		s.Headers = preflightConditions(s.Headers)
+	}
 	announced := matchPresent("access-control-request-method")
 	if s.Method != "" && s.Method != "OPTIONS" {
 		announced = matchHeader("access-control-request-method", wire.String(s.Method, false))
@@ -62,7 +65,7 @@ func (c CORS) preflightHeaders() []*corev3.HeaderValueOption {
 		case len(allowed) == 0:
 		case !slices.Contains(allowed, wildcard):
 			list = append(list, header(name, literal(strings.Join(allowed, ", ")), overwrite))
-		case c.Credentials:
+		case c.Credentials || c.GRPCWeb: // "*" never covers Authorization
 			list = append(list, header(name, asked, overwrite))
 		default:
 			list = append(list, header(name, wildcard, overwrite))

@@ -83,6 +83,8 @@ func (w Rewrite) encode(p PathMatch, action *routev3.RouteAction) {
 		action.HostRewriteSpecifier = &routev3.RouteAction_HostRewriteLiteral{HostRewriteLiteral: w.Host}
 	}
 	switch {
+	case w.Path.Capture != nil:
+		action.RegexRewrite = substitute(w.Path.Capture.regex, w.Path.Capture.expansion)
 	case w.Path.Kind == ReplacePath:
 		action.RegexRewrite = substitute("^.*$", w.Path.fullPath())
 	case w.Path.Kind == ReplacePrefix:

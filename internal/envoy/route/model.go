@@ -35,6 +35,10 @@ type Route struct {
 	GRPC bool
 	// NotFound makes a route without backends respond with 404.
 	NotFound bool
+	// Direct is the response of a route without backends or a redirect.
+	Direct *Direct
+	// Captures take the requests whose path matches one of them. The first match applies.
+	Captures []Capture
 
 	Policies []AppliedPolicy
 	Chains   []stage.Chain // the filters of Policies, at most one chain per stage; CORS preflights skip them
@@ -130,6 +134,8 @@ type Rewrite struct {
 type PathChange struct {
 	Kind  ChangeKind
 	Value string // replacement path; empty means "/"
+
+	Capture *Capture // replaces the other fields; only [Route.Encode] sets it
 }
 
 // ChangeKind is how much of a path is replaced.
@@ -159,4 +165,5 @@ type CORS struct {
 	Headers     []string // a single "*" allows all request headers
 	Expose      []string // a single "*" exposes all response headers
 	MaxAge      uint32   // seconds; 0 omits Access-Control-Max-Age
+	GRPCWeb     bool     // preflights allow all metadata, and match the names of the route's headers
 }

@@ -28,6 +28,8 @@ type AppliedPolicy struct {
 	Denies  bool       // the policy is unusable and fails closed, so the route returns an error status
 	// Restricts means that the policy limits who may use the route. See [WithGuards].
 	Restricts bool
+	// Hides means that the policy answers with an error status in place of a backend. Guards apply as well.
+	Hides bool
 	// RedirectsFirst means that checks are omitted because the route only redirects to HTTPS.
 	RedirectsFirst bool
 	Omitted        []string // the fields of the policy's spec that do not apply to the route

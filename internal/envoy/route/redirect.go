@@ -79,6 +79,9 @@ func (d Redirect) encode(p PathMatch, port uint32) *routev3.RedirectAction {
 	if d.Scheme != "" {
 		m.SchemeRewriteSpecifier = &routev3.RedirectAction_SchemeRedirect{SchemeRedirect: d.Scheme}
 	}
+	if c := d.Path.Capture; c != nil {
+		m.PathRewriteSpecifier = &routev3.RedirectAction_RegexRewrite{RegexRewrite: substitute(c.regex, c.expansion)}
+	}
 	switch d.Path.Kind {
 	case ReplacePath:
 		m.PathRewriteSpecifier = &routev3.RedirectAction_PathRedirect{PathRedirect: d.Path.fullPath()}

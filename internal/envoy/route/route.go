@@ -12,10 +12,13 @@ import (
 )
 
 // Encode returns the Envoy routes that implement r in a virtual host. Usually there is one. Extra
-// routes handle CORS preflights, disallowed origins, existing sessions, and backends that differ in more
+// routes handle captures, CORS preflights, disallowed origins, existing sessions, and backends that differ in more
 // than their header changes.
 func (r Route) Encode(vhost Host) ([]*routev3.Route, error) {
-	var list []*routev3.Route
+	list, err := r.encodeCaptures(vhost)
+	if err != nil {
+		return nil, err
+	}
 	shares := r.appendShares(make([]share, 0, 1))
 	if r.Session != nil {
 		shares = r.sessionShares(vhost)
@@ -154,6 +157,9 @@ func (s share) requestRoutes(vhost Host) ([]*routev3.Route, error) {
 	local := []*routev3.Route{{Name: s.Name, Match: s.match(method...), Action: Respond(s.noBackendStatus())}}
 	if s.Redirect != nil {
 		local = s.redirects(vhost, method)
+	} else if s.Direct != nil {
+		s.Direct.encode(local[0])
+		s.Response = s.Direct.headers().then(s.Response)
 	}
 	for _, m := range local {
 		s.applyHeaderChanges(m)

@@ -57,11 +57,11 @@ func goldens() map[string]Route {
 		},
 		"rewrite": {
 			Name: "shop/cart/0/0", Path: PathMatch{Value: "/cart"}, Backends: to("shop/cart/80"),
-			Filters: Filters{Rewrite: Rewrite{Host: "cart.example", Path: PathChange{ReplacePrefix, "/"}}},
+			Filters: Filters{Rewrite: Rewrite{Host: "cart.example", Path: PathChange{Kind: ReplacePrefix, Value: "/"}}},
 		},
 		"escapes": {
 			Name: "shop/cart/0/0", Path: PathMatch{Value: "/caf%C3%A9/a.b/"}, Backends: to("shop/cart/80"),
-			Filters: Filters{Rewrite: Rewrite{Path: PathChange{ReplacePrefix, "/cart"}}},
+			Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePrefix, Value: "/cart"}}},
 		},
 		"mirrors": {
 			Name: "shop/cart/0/0", Backends: to("shop/cart/80"),
@@ -69,7 +69,7 @@ func goldens() map[string]Route {
 		},
 		"redirect": {
 			Name: "shop/cart/0/0", Path: PathMatch{Value: "/cart"},
-			Filters: Filters{Redirect: &Redirect{Scheme: "https", Path: PathChange{ReplacePrefix, "/basket"}, Status: 308}, Response: change},
+			Filters: Filters{Redirect: &Redirect{Scheme: "https", Path: PathChange{Kind: ReplacePrefix, Value: "/basket"}, Status: 308}, Response: change},
 		},
 		"backends-apart": {
 			Name: "shop/cart/0/0", Path: PathMatch{Value: "/cart"}, Timeout: time.Second,
@@ -78,7 +78,7 @@ func goldens() map[string]Route {
 				{Cluster: "shop/cart/80", Weight: 2},
 				{Cluster: "shop/off/80", Weight: 0},
 				{Weight: 1},
-				{Cluster: "shop/next/80", Weight: 1, Filters: Filters{Rewrite: Rewrite{Path: PathChange{ReplacePath, "/v2"}}, Request: HeaderChange{Remove: []string{"x-add"}}}},
+				{Cluster: "shop/next/80", Weight: 1, Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePath, Value: "/v2"}}, Request: HeaderChange{Remove: []string{"x-add"}}}},
 			},
 		},
 		"cors": {
@@ -307,10 +307,10 @@ func TestValidateRejectsInvalidRoutes(t *testing.T) {
 		"an unknown status":                  {redirect(Redirect{Status: 304}), "redirect: status 304"},
 		"a port above 65535":                 {redirect(Redirect{Port: 65536}), "redirect: port 65536"},
 		"a wildcard to redirect to":          {redirect(Redirect{Host: "*.example"}), "redirect: host "},
-		"a relative path to redirect to":     {redirect(Redirect{Path: PathChange{ReplacePath, "a"}}), `redirect: path "a": `},
-		"a path with a query to redirect to": {redirect(Redirect{Path: PathChange{ReplacePath, "/a?b"}}), `redirect: path "/a?b": `},
-		"a path with a line break":           {rewrite(Rewrite{Path: PathChange{ReplacePath, "/a\n"}}), "rewrite: path "},
-		"a path with a backslash":            {rewrite(Rewrite{Path: PathChange{ReplacePath, `/\1`}}), "rewrite: path "},
+		"a relative path to redirect to":     {redirect(Redirect{Path: PathChange{Kind: ReplacePath, Value: "a"}}), `redirect: path "a": `},
+		"a path with a query to redirect to": {redirect(Redirect{Path: PathChange{Kind: ReplacePath, Value: "/a?b"}}), `redirect: path "/a?b": `},
+		"a path with a line break":           {rewrite(Rewrite{Path: PathChange{Kind: ReplacePath, Value: "/a\n"}}), "rewrite: path "},
+		"a path with a backslash":            {rewrite(Rewrite{Path: PathChange{Kind: ReplacePath, Value: `/\1`}}), "rewrite: path "},
 		"an unknown change":                  {rewrite(Rewrite{Path: PathChange{Kind: 9}}), "rewrite: kind 9 "},
 		"an invalid host":                    {rewrite(Rewrite{Host: "a b"}), "rewrite: host "},
 		"a host with a bad port":             {rewrite(Rewrite{Host: "a.example:http"}), "rewrite: host "},
@@ -358,7 +358,7 @@ func TestValidateAcceptsEdgeCases(t *testing.T) {
 		"the longest path":          {Name: "r", Path: PathMatch{Value: "/" + strings.Repeat(".", 1023)}, Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePrefix}}}},
 		"a percent sign in a value": {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", "%"}}}}},
 		"a value that is not ASCII": {Name: "r", Filters: Filters{Response: HeaderChange{Set: []Header{{"x", "é"}}}}},
-		"escapes in a path":         {Name: "r", Filters: Filters{Rewrite: Rewrite{Path: PathChange{ReplacePath, "/a%20b;c=d,e@f"}}}},
+		"escapes in a path":         {Name: "r", Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePath, Value: "/a%20b;c=d,e@f"}}}},
 		"a host with a port":        {Name: "r", Filters: Filters{Rewrite: Rewrite{Host: "A.example:8080"}}},
 		"an address to redirect to": {Name: "r", Filters: Filters{Redirect: &Redirect{Host: "192.0.2.1", Status: 301}}},
 		"CORS that allows nothing":  {Name: "r", Filters: Filters{CORS: &CORS{}}},

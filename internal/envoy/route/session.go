@@ -30,6 +30,10 @@ type Session struct {
 	Header bool          // the tokens are headers instead of cookies, and Name is in lower case
 	Path   string        // path of the cookies, the same for all routes that share the session; empty means "/"
 	MaxAge time.Duration // lifetime of the cookies, rounded up to seconds; 0 keeps them until the browser closes
+
+	Domain   string // of the cookies; empty means only the request's host
+	SameSite string // empty means Lax
+	Secure   bool   // set the attribute even on an HTTP listener
 }
 
 func (s Session) pinName() string { return s.Name + "-backend" }
@@ -44,7 +48,13 @@ func (s Session) check() error {
 	if s.Path != "" && !validCookiePath.MatchString(s.Path) {
 		return check.Invalid(fmt.Sprintf("cookie path %q", s.Path), "must start with / and contain only visible ASCII characters other than ;")
 	}
-	return check.Within("lifetime", check.Duration(s.MaxAge))
+	if s.Domain != "" && checkExactHost(s.Domain) != nil {
+		return check.Invalid(fmt.Sprintf("cookie domain %q", s.Domain), "must be a hostname")
+	}
+	if !slices.Contains([]string{"", "Lax", "Strict", "None"}, s.SameSite) {
+		return check.Invalid(fmt.Sprintf("SameSite %q", s.SameSite), "must be Lax, Strict or None")
+	}
+	return check.Within("lifetime", checkTimeout(s.MaxAge))
 }
 
 // validCookiePath matches the Path attributes that a request can match (RFC 6265, sections 4.1.1 and 5.2.4).
@@ -70,9 +80,12 @@ func (r Route) cookie(vhost Host) *httpv3.Cookie {
 	m := &httpv3.Cookie{
 		Name: r.Session.Name, Path: cmp.Or(r.Session.Path, "/"),
 		Ttl:        durationpb.New((r.Session.MaxAge + time.Second - 1).Truncate(time.Second)),
-		Attributes: []*httpv3.CookieAttribute{{Name: "SameSite", Value: "Lax"}},
+		Attributes: []*httpv3.CookieAttribute{{Name: "SameSite", Value: cmp.Or(r.Session.SameSite, "Lax")}},
 	}
-	if vhost.Secure {
+	if r.Session.Domain != "" {
+		m.Attributes = append(m.Attributes, &httpv3.CookieAttribute{Name: "Domain", Value: r.Session.Domain})
+	}
+	if vhost.Secure || r.Session.Secure || r.Session.SameSite == "None" { // browsers reject None without Secure
 		m.Attributes = append(m.Attributes, &httpv3.CookieAttribute{Name: "Secure"})
 	}
 	return m

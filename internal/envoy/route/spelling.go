@@ -58,14 +58,14 @@ func (r Route) MatchesEverything() bool {
 
 // protected reports whether a policy restricts access to the route.
 func (r Route) protected() bool {
-	return slices.ContainsFunc(r.Policies, func(p AppliedPolicy) bool { return p.Restricts })
+	return slices.ContainsFunc(r.Policies, func(p AppliedPolicy) bool { return p.Restricts || p.Hides })
 }
 
 // hasChecksOf reports whether each policy that restricts access to o applies to r with the same settings.
 func (r Route) hasChecksOf(o Route) bool {
 	for _, p := range o.Policies {
 		same := func(own AppliedPolicy) bool { return own.Policy == p.Policy && slices.Equal(own.Omitted, p.Omitted) }
-		if p.Restricts && !slices.ContainsFunc(r.Policies, same) {
+		if (p.Restricts || p.Hides) && !slices.ContainsFunc(r.Policies, same) {
 			return false
 		}
 	}

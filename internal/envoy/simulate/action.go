@@ -57,6 +57,7 @@ func (r Request) Route(routes []*routev3.Route) ([]Action, Mismatch, error) {
 
 func (r Request) actions(m *routev3.Route, share float64) ([]Action, error) {
 	base := Action{Route: m.GetName(), Share: share}
+	r.Path, r.Query = route.ChangeQuery(m.GetName(), r.Path, r.Query)
 	var err error
 	switch a := m.GetAction().(type) {
 	case *routev3.Route_DirectResponse:
@@ -94,6 +95,9 @@ func split(base Action, a *routev3.RouteAction) []Action {
 	return list
 }
 
+// groupReference matches a group in an RE2 substitution.
+var groupReference = regexp.MustCompile(`\\([0-9])`)
+
 // rewrite returns the path and query after a prefix or regex rewrite.
 func (r Request) rewrite(m *routev3.RouteMatch, prefix string, regex *matcherv3.RegexMatchAndSubstitute) (string, error) {
 	switch {
@@ -105,7 +109,8 @@ func (r Request) rewrite(m *routev3.RouteMatch, prefix string, regex *matcherv3.
 		if err != nil {
 			return "", err
 		}
-		return re.ReplaceAllLiteralString(r.Path, regex.GetSubstitution()) + r.Query, nil
+		template := groupReference.ReplaceAllString(strings.ReplaceAll(regex.GetSubstitution(), "$", "$$"), "$${$1}")
+		return re.ReplaceAllString(r.Path, template) + r.Query, nil
 	}
 	return r.Path + r.Query, nil
 }
@@ -121,7 +126,7 @@ func (r Request) location(m *routev3.RouteMatch, d *routev3.RedirectAction) (str
 	if port := d.GetPortRedirect(); port != 0 {
 		host = fmt.Sprintf("%s:%d", WithoutPort(host), port)
 	}
-	return scheme + "://" + host + target, err
+	return scheme + "://" + host + "/" + strings.TrimPrefix(target, "/"), err
 }
 
 // WithoutPort returns the host of an authority. An IPv6 address keeps its brackets.

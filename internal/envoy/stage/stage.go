@@ -100,6 +100,13 @@ func execute(packer *wire.Packer, filters []packedFilter) *anypb.Any {
 	return packer.Pack(&compositev3.ExecuteFilterAction{FilterChain: &compositev3.FilterChainConfiguration{TypedConfig: list}})
 }
 
+// NeverPausing declares that no filter of the chain pauses the headers of a request, so that [Arrange] may put
+// other filters behind it.
+func (c Chain) NeverPausing() Chain {
+	c.pauses = false
+	return c
+}
+
 // instance returns the name of the chain's instance in a virtual host. A stateful chain counts per host,
 // because it could not share its state between the scopes of a table with one scope per host.
 func (c Chain) instance(host string) string {

@@ -18,6 +18,9 @@ type Descriptor struct {
 	// FailClosed marks a policy kind that restricts access. If such a policy cannot be applied, requests to its
 	// targets fail, and no earlier version takes its place.
 	FailClosed bool
+	// Essential holds the JSON names of the spec's fields whose loss would expose a backend or its traffic. Requests
+	// to the targets of a policy with such a field fail if the policy cannot be applied.
+	Essential []string
 	// Credentials returns the Secrets and ConfigMaps that an object references, permitted or not. It is
 	// nil for kinds without such references. Sources may discard the content of all others.
 	Credentials func(Object) []Key

@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/key"
@@ -18,6 +19,7 @@ import (
 
 // lint reports the problems that do not appear in any status.
 func (a *analysis) lint() {
+	responding := a.respondingTargets()
 	for _, k := range slices.SortedFunc(maps.Keys(a.documents), object.Key.Compare) {
 		switch o := a.objects[k].(type) {
 		case *gatewayv1.GatewayClass:
@@ -34,11 +36,13 @@ func (a *analysis) lint() {
 			a.lintTargetPorts(k, o)
 		case *configv1.AccessPolicy:
 			a.lintAccessPolicy(k, o)
+		case *trafficv1.TrafficPolicy:
+			a.lintTrafficSettings(k, &o.Spec)
 		}
 		switch {
 		case a.objects[k] == nil:
 		case isRoute(k.Kind):
-			a.lintRoute(k, a.routes[k])
+			a.lintRoute(k, a.routes[k], responding)
 		case k.Kind == object.BackendTLSPolicy && !a.hasStatus(k):
 			a.report(k, code.PolicyUnused, "spec.targetRefs", "no attached route sends requests to the policy's target")
 		case k.Kind == object.GatewayParameters && a.hasAll(object.Gateway, object.GatewayClass) && !a.used(k):

@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/route"
 )
 
@@ -177,7 +178,7 @@ func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) b
 }
 
 // lintRoute reports missing parents and rules that can send requests nowhere.
-func (a *analysis) lintRoute(k object.Key, r routeInfo) {
+func (a *analysis) lintRoute(k object.Key, r routeInfo, responding map[policy.Target]bool) {
 	if len(r.Parents) == 0 {
 		a.report(k, code.Unattached, "spec.parentRefs", "the route has no parentRefs")
 	}
@@ -196,7 +197,7 @@ func (a *analysis) lintRoute(k object.Key, r routeInfo) {
 		}
 	}
 	for _, m := range r.Rules.Matches {
-		if r.unanswered(m) && !a.ofAnotherController(k) {
+		if r.unanswered(m) && !a.ofAnotherController(k) && !r.answeredByPolicy(k, m.Rule, responding) {
 			a.report(k, code.NoBackends, fmt.Sprintf("spec.rules[%d]", m.Rule), "the rule has no backendRefs and no filter that responds: requests get %s", r.Rules.Protocol.InvalidStatus())
 		}
 	}

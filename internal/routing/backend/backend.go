@@ -37,7 +37,12 @@ type Port struct {
 	Secure   bool            // appProtocol requires TLS, and therefore a Policy
 	Policy   key.Name        // the BackendTLSPolicy that applies; zero means plaintext
 	External envoy.External  // set for a Service of type ExternalName
+	// Unverified means TLS that accepts any certificate. Policy is then zero.
+	Unverified bool
 }
+
+// Encrypted reports whether proxies use the backend's own TLS.
+func (p Port) Encrypted() bool { return p.Unverified || p.Policy != key.Name{} }
 
 // ReadPort looks up a port in s, which is nil if the Service does not exist. It leaves Policy unset.
 func ReadPort(k key.Service, s *corev1.Service) Port {
@@ -100,6 +105,8 @@ func (p Port) WithPolicy(k key.Service, policy key.Name, invalid condition.Probl
 	switch {
 	case !p.Invalid.IsZero():
 		return p
+	case policy == key.Name{} && k.Unverified:
+		p.Unverified = true
 	case policy == key.Name{} && p.Secure:
 		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "Service %s port %d: appProtocol requires TLS; add a BackendTLSPolicy for this port", k.Service, k.Port)}
 	case !invalid.IsZero():
@@ -118,6 +125,8 @@ type Use struct {
 	Forward bool
 	// Fetch means that the proxy originates requests for one URL, which no client can influence.
 	Fetch bool
+	// Rule is the index of the rule that forwards requests.
+	Rule int
 }
 
 // Ref is a reference from a route to a backend.

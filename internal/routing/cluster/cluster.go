@@ -131,7 +131,7 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 		return Cluster{UDP: ends, Missing: missing}
 	}
 	m := envoy.Cluster{Name: k.Cluster(), Protocol: protocol(k, port), RouteRetry: k.RouteRetry, Origin: []object.Key{k.Service.Object(object.Service)}}
-	m.Pool = t.defaults.Pool(m.Protocol)
+	m.Pool, m.Unverified = t.defaults.Pool(m.Protocol), port.Unverified
 	var out Cluster
 	if port.Policy != (key.Name{}) {
 		by := t.policies.Get(c, port.Policy)

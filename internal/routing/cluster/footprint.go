@@ -17,6 +17,9 @@ func (t *Clusters) Footprint(c *incremental.Node, k key.Service) int64 {
 	if !port.External.IsZero() {
 		size += footprint.External
 	}
+	if port.Unverified {
+		size += footprint.TLS
+	}
 	by := port.Policy
 	if by == (key.Name{}) {
 		return size

@@ -48,7 +48,7 @@ func (t *Clusters) identify(c *incremental.Node, namespace string, port backend.
 	if t.mesh == nil {
 		return nil
 	}
-	usesMesh := port.Policy == key.Name{}
+	usesMesh := !port.Encrypted()
 	return func(ref *corev1.ObjectReference, ip netip.Addr) (string, error) {
 		pod, known := t.pods.Match(c, namespace, ref, ip)
 		if certificate { // a false targetRef must not hide the pod
@@ -90,11 +90,15 @@ func (t *Clusters) MissingInMesh(c *incremental.Node, service key.Name, port bac
 	return found.Missing(service, port)
 }
 
-// bypassMesh clears the identities of the addresses of a port with a BackendTLSPolicy, which are reached
+// bypassMesh clears the identities of the addresses of a port with its own TLS, which are reached
 // without the mesh. It returns a problem if such an endpoint is strict.
 func (t *Clusters) bypassMesh(c *incremental.Node, k key.Service, port backend.Port, addresses []envoy.Address) condition.Problem {
-	if port.Policy == (key.Name{}) {
+	if !port.Encrypted() {
 		return condition.Problem{}
+	}
+	cause := "BackendTLSPolicy " + port.Policy.String()
+	if port.Unverified {
+		cause = "the backendTLS of a TrafficPolicy"
 	}
 	var problem condition.Problem
 	for i := range addresses {
@@ -104,8 +108,8 @@ func (t *Clusters) bypassMesh(c *incremental.Node, k key.Service, port backend.P
 		}
 		a.Identity = ""
 		if problem.IsZero() && t.strict(c, k.Service.Namespace) {
-			problem = condition.Problemf(backend.ReasonStrictMTLS, "Service %s port %d: its pods accept only the mesh's mutual TLS, but BackendTLSPolicy %s bypasses the mesh, so requests to them fail; remove the policy, or label namespace %s %s=%s",
-				k.Service, k.Port, port.Policy, k.Service.Namespace, mesh.MTLSLabel, mesh.MTLSPermissive)
+			problem = condition.Problemf(backend.ReasonStrictMTLS, "Service %s port %d: its pods accept only the mesh's mutual TLS, but %s bypasses the mesh, so requests to them fail; remove the policy, or label namespace %s %s=%s",
+				k.Service, k.Port, cause, k.Service.Namespace, mesh.MTLSLabel, mesh.MTLSPermissive)
 		}
 	}
 	return problem

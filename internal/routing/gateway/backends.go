@@ -17,6 +17,7 @@ const minResponseHeadersKiB = 80
 type Backends struct {
 	HTTP1, HTTP2  envoy.Pool
 	ExternalNames bool // routes may use ExternalName Services
+	UnverifiedTLS bool // policies may use TLS without verification
 }
 
 // DefaultBackends returns the settings of a Gateway without parameters.
@@ -40,7 +41,7 @@ func readBackends(e *configv1.GatewayParametersSpec) Backends {
 		ResponseHeaders: wire.HeaderLimit(max(*e.Clients.MaxHeadersKiB, minResponseHeadersKiB)),
 		NoEjection:      !*p.OutlierDetection.Enabled,
 	}
-	out := Backends{HTTP1: pool, HTTP2: pool, ExternalNames: *p.AllowExternalNames}
+	out := Backends{HTTP1: pool, HTTP2: pool, ExternalNames: *p.AllowExternalNames, UnverifiedTLS: *p.AllowUnverifiedTLS}
 	out.HTTP1.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 1)) * time.Second
 	out.HTTP2.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 60)) * time.Second
 	out.HTTP2.Windows = readWindows(p.HTTP2)

@@ -24,8 +24,8 @@ func (p Protocol) Upstream() envoy.Protocol {
 
 func (p Protocol) mirrorUse() backend.Use { return backend.Use{Protocol: p.Upstream()} }
 
-func (p Protocol) backendUse(r *Rule) backend.Use {
-	return backend.Use{Protocol: p.Upstream(), RouteRetry: hasBackoff(r.Retry), Forward: true}
+func (p Protocol) backendUse(r *Rule, index int) backend.Use {
+	return backend.Use{Protocol: p.Upstream(), RouteRetry: hasBackoff(r.Retry), Forward: true, Rule: index}
 }
 
 // InvalidStatus names the status that a client receives from an invalid rule or backend.

@@ -176,7 +176,7 @@ func (r Route) Backends() []backend.Ref {
 		mirrors(fmt.Sprintf("spec.rules[%d]", i), rule.Filters)
 		for j, b := range rule.BackendRefs {
 			path := fmt.Sprintf("spec.rules[%d].backendRefs[%d]", i, j)
-			out = append(out, backend.Ref{Path: path, To: b.BackendObjectReference, Use: r.Protocol.backendUse(&rule)})
+			out = append(out, backend.Ref{Path: path, To: b.BackendObjectReference, Use: r.Protocol.backendUse(&rule, i)})
 			mirrors(path, b.Filters)
 		}
 	}

@@ -79,7 +79,7 @@ func compileBackends(r *Rule, own filters, refs *references) (list []envoy.Weigh
 	for i := range r.BackendRefs {
 		ref := &r.BackendRefs[i]
 		b := envoy.WeightedBackend{Weight: 1}
-		if k, valid := refs.cluster(&ref.BackendRef, refs.protocol.backendUse(r)); valid {
+		if k, valid := refs.cluster(&ref.BackendRef, refs.protocol.backendUse(r, refs.rule)); valid {
 			if b.Cluster = k.Cluster(); r.Session != nil {
 				b.Pin = refs.pin(k)
 			}

@@ -118,6 +118,8 @@ type Service struct {
 	RouteRetry bool
 	// Lookup selects the cluster of an ExternalName Service for requests that the proxy originates.
 	Lookup bool
+	// Unverified selects TLS that accepts any certificate, for a port without a BackendTLSPolicy.
+	Unverified bool
 	// Policy is the policy whose cluster settings apply, or zero.
 	Policy object.Key
 	// Merged has ~<namespace>/<name> for each policy that supplies the settings which Policy lacks.
@@ -141,12 +143,15 @@ const (
 func (t Traffic) UsesBackendTLS() bool { return t == Requests || t == Decrypted }
 
 // Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set, or
-// /tcp, /tls or /udp for other traffic than requests, then /lookup and /retry if those are set, then
+// /tcp, /tls or /udp for other traffic than requests, then /unverified, /lookup and /retry if those are set, then
 // @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set, then Merged.
 func (s Service) Cluster() string {
 	name := fmt.Sprintf("%s/%d%s", s.Service, s.Port, [...]string{"", "/tcp", "/tls", "/udp"}[s.Traffic])
 	if s.HTTP2 {
 		name += "/h2"
+	}
+	if s.Unverified {
+		name += "/unverified"
 	}
 	if s.Lookup {
 		name += "/lookup"
@@ -182,8 +187,10 @@ func (s Service) Policies() []object.Key {
 	return list
 }
 
-// Base returns the Service port and its traffic, without connection options.
-func (s Service) Base() Service { return Service{Service: s.Service, Port: s.Port, Traffic: s.Traffic} }
+// Base returns the Service port and its traffic, without the options that cannot affect its validity.
+func (s Service) Base() Service {
+	return Service{Service: s.Service, Port: s.Port, Traffic: s.Traffic, Unverified: s.Unverified}
+}
 
 // Compare orders by the cluster's name.
 func (s Service) Compare(o Service) int { return cmp.Compare(s.Cluster(), o.Cluster()) }

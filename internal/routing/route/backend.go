@@ -49,7 +49,12 @@ func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, id
 	if i := slices.IndexFunc(s.variants, func(v variant) bool { return v.id == id }); i >= 0 {
 		return s.variants[i].rules
 	}
-	var out rules
+	out := s.compileFor(c, parents, b)
+	s.variants = append(s.variants, variant{id, out})
+	return out
+}
+
+func (s *source) compileFor(c *incremental.Node, parents parentKind, b *binding) (out rules) {
 	out.Set = s.kind.Compile(s.object, func(ref *gatewayv1.BackendRef, use backend.Use) (key.Service, condition.Problem) {
 		service, problem := parents.resolve(c, s.key, b, ref, use)
 		if service != (key.Service{}) {
@@ -63,7 +68,6 @@ func (s *source) compile(c *incremental.Node, parents parentKind, b *binding, id
 			*list = slices.Clip(out.Backends)
 		}
 	}
-	s.variants = append(s.variants, variant{id, out})
 	return out
 }
 

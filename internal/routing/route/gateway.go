@@ -43,12 +43,17 @@ func (p *gatewayParents) bind(c *incremental.Node, from *source, b *binding) boo
 	if !p.config.Clusters.SharesAll(c, b.Gateway) {
 		id.Name = b.Gateway
 	}
-	*b.Compiled = from.compile(c, p, b, id)
-	b.Compiled.Set = b.Compiled.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
+	p.setRules(c, b, parent, from.compile(c, p, b, id))
 	p.attachToListeners(c, parent, from, b)
-	p.applyPolicies(c, from.key, b, parent)
+	p.applyPolicies(c, from, b, parent)
 	b.pack()
 	return true
+}
+
+// setRules adapts compiled rules to the binding's Gateway.
+func (p *gatewayParents) setRules(c *incremental.Node, b *binding, parent Parent, compiled rules) {
+	compiled.Set = compiled.OnGateway(parent.HTTP, func(k key.Service) bool { return p.config.Clusters.HasEndpoints(c, k) })
+	*b.Compiled = compiled
 }
 
 // attachToListeners finds the listeners and hosts that serve a binding.
@@ -65,6 +70,9 @@ func (p *gatewayParents) resolve(c *incremental.Node, k object.Key, b *binding, 
 	service, problem := p.servicePort(c, k, ref, k.Namespace)
 	if !problem.IsZero() {
 		return service, problem
+	}
+	if use.Forward && slices.Contains(b.Unverified, use.Rule) {
+		service = p.config.Clusters.Unverified(c, service)
 	}
 	return p.config.Clusters.Select(c, service, b.Gateway, use)
 }

@@ -45,7 +45,8 @@ func (b *binding) byListener() iter.Seq[listenerRules] {
 
 // applyPolicies applies the policies of a route and its parents. Each virtual host belongs to one listener,
 // even where listeners share a route table.
-func (p *gatewayParents) applyPolicies(c *incremental.Node, k object.Key, b *binding, parent Parent) {
+func (p *gatewayParents) applyPolicies(c *incremental.Node, from *source, b *binding, parent Parent) {
+	k := from.key
 	if len(b.Hosts) == 0 || !p.config.Policies.Reach(c, k, b.Parent, b.Gateway) {
 		return
 	}
@@ -54,16 +55,24 @@ func (p *gatewayParents) applyPolicies(c *incremental.Node, k object.Key, b *bin
 		id := p.config.Listener(c, h.Table.Port, h.Host)
 		hosts[id] = append(hosts[id], h)
 	}
+	var sites []routepolicy.Site
 	for _, s := range parent.Sections {
 		if list := hosts[s.ID()]; len(list) > 0 {
 			at := routepolicy.Site{
 				Route: k, Listener: key.Section{Parent: b.Parent, Section: s.Name}, Gateway: b.Gateway, StreamIdleTimeout: parent.HTTP.StreamIdleTimeout,
 				Plaintext: s.Protocol == gatewayv1.HTTPProtocolType,
 			}
-			served := listenerRules{Hosts: list, Rules: p.config.Policies.Apply(c, at, b.Compiled.Set)}
-			served.Packed, served.Matches = httprule.Pack(served.Matches), nil
-			b.WithPolicies = append(b.WithPolicies, served)
+			sites, b.WithPolicies = append(sites, at), append(b.WithPolicies, listenerRules{Hosts: list})
 		}
+	}
+	// TLS from a policy makes a port valid whose appProtocol requires TLS, and affects the route's status.
+	if b.Unverified = p.config.Policies.UnverifiedRules(c, sites, b.Compiled.Set); len(b.Unverified) > 0 {
+		p.setRules(c, b, parent, from.compileFor(c, p, b))
+	}
+	for i, at := range sites {
+		served := &b.WithPolicies[i]
+		served.Rules = p.config.Policies.Apply(c, at, b.Compiled.Set)
+		served.Packed, served.Matches = httprule.Pack(served.Matches), nil
 	}
 }
 

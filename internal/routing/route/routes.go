@@ -125,6 +125,8 @@ type binding struct {
 	Packed []httprule.PackedMatch
 	// WithPolicies is nil if no policy can apply. Read it through byListener.
 	WithPolicies []listenerRules
+	// Unverified holds the indexes of the rules whose policies select TLS without verification on every listener.
+	Unverified []int
 
 	// The ports of a Service that serve the route, and the number of its cluster IPs.
 	Ports     []key.Service

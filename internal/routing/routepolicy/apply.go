@@ -10,6 +10,7 @@ import (
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -24,6 +25,8 @@ type Site struct {
 	Plaintext bool // the listener's protocol is HTTP
 	// StreamIdleTimeout is the Gateway's setting.
 	StreamIdleTimeout time.Duration
+
+	grpc bool // set by [Policies.Apply]
 }
 
 // Targets returns the targets whose policies can apply to a rule, most specific first. rule is the rule's
@@ -71,6 +74,7 @@ func (p *Policies) terminating(c *incremental.Node, at Site) bool {
 type plan struct {
 	policies []effective
 	chains   []stage.Chain
+	action   httprule.Action
 }
 
 // planKey holds the properties of a rule that select its plan.
@@ -87,18 +91,20 @@ func (p *Policies) plan(c *incremental.Node, at Site, k planKey) plan {
 		last.Denies = true
 		p.overflows.Put(c, usage{Policy: last.Policy, Gateway: at.Gateway}, at.Route, none{})
 	}
-	return plan{policies, chains}
+	return plan{policies, chains, at.action(policies, k.toHTTPS)}
 }
 
 // redirectsToHTTPS reports whether a match only redirects from HTTP to HTTPS. A redirect to another path does
 // not count, because that path may be confidential.
 func (s Site) redirectsToHTTPS(m *httprule.Match) bool {
-	return s.Plaintext && m.Redirect != nil && m.Redirect.Scheme == "https" && m.Redirect.Path.Kind == route.KeepPath
+	return s.Plaintext && len(m.Captures) == 0 && m.Redirect != nil && m.Redirect.Scheme == "https" && m.Redirect.Path.Kind == route.KeepPath
 }
 
 // Apply applies the policies to the rules of a route. It does not modify set.
 func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
+	at.grpc = set.Protocol == httprule.GRPC
 	a := application{Rules: Rules{Set: set}, at: at, clusters: map[string]key.Service{}, counted: map[instance]bool{}}
+	a.node, a.graph = c, p.config.Clusters
 	a.Matches, a.Backends = slices.Clone(set.Matches), nil
 	for _, s := range set.Backends {
 		a.clusters[s.Cluster()] = s
@@ -135,6 +141,8 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 type application struct {
 	Rules
 	at       Site
+	node     *incremental.Node
+	graph    *cluster.Clusters
 	clusters map[string]key.Service // by name
 	counted  map[instance]bool      // the chains in Footprint
 }
@@ -159,7 +167,8 @@ func (a *application) apply(m *httprule.Match, p plan) {
 			a.require(e.compiled)
 			m.Default(e.Defaults, a.at.StreamIdleTimeout)
 		}
-		a.selectClusters(m, tuners(p.policies))
+		a.applyAction(m, p.action)
+		a.selectClusters(m, tuners(p.policies), p.action.UnverifiedTLS)
 	}
 	m.Footprint = m.Route.Footprint()
 }
@@ -204,10 +213,13 @@ func tuners(policies []effective) (keys []object.Key) {
 
 // selectClusters replaces the clusters of a match's backends with the variants that its policies need. Mirrors
 // keep theirs.
-func (a *application) selectClusters(m *httprule.Match, tuners []object.Key) {
+func (a *application) selectClusters(m *httprule.Match, tuners []object.Key, unverified bool) {
 	m.Backends = slices.Clone(m.Backends)
 	for i := range m.Backends {
 		if s, valid := a.clusters[m.Backends[i].Cluster]; valid {
+			if unverified {
+				s = a.graph.Unverified(a.node, s)
+			}
 			if s.RouteRetry = m.Retry != nil && m.Retry.Backoff > 0; len(tuners) > 0 {
 				s = s.WithPolicies(tuners)
 			}

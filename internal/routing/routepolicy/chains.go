@@ -31,6 +31,7 @@ func (s Site) chains(policies []effective) ([]stage.Chain, bool) {
 		return cmp.Or(cmp.Compare(a.of.layer, b.of.layer), cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.of.applied(), b.of.applied()))
 	})
 	var list, others []stage.Chain
+	checks := map[int]*effective{}
 	for _, r := range all {
 		if !r.of.Restricts {
 			others = append(others, r.Chain)
@@ -41,10 +42,11 @@ func (s Site) chains(policies []effective) ([]stage.Chain, bool) {
 			for len(others) > 0 && others[0].Stage < r.Stage {
 				list, others = append(list, others[0]), others[1:]
 			}
+			checks[len(list)] = r.of
 			list = append(list, r.Chain)
 		}
 	}
-	return stage.Arrange(append(list, others...))
+	return stage.Arrange(s.withOuterChains(append(list, others...), checks, policies))
 }
 
 // lastCheck returns the most specific policy of the last layer that restricts access. There must be one.

@@ -17,6 +17,8 @@ type schema struct {
 	fields         []specField
 	group          fieldSet // see [Kind.Group]
 	beforeRedirect fieldSet // see [Kind.BeforeRedirect]
+	essential      fieldSet // see [object.Descriptor.Essential]
+	failClosed     bool
 }
 
 type specField struct {
@@ -28,12 +30,13 @@ type specField struct {
 type declaration struct {
 	Fields         fieldSet // the settings that the policy has
 	Binding, Merge bool
+	FailClosed     bool // requests fail while the policy is unusable
 }
 
 func specOf(o object.Object) reflect.Value { return reflect.ValueOf(o).Elem().FieldByName("Spec") }
 
 func newSchema(k Kind) schema {
-	var s schema
+	s := schema{failClosed: k.FailClosed}
 	others := append([]string{"", "targetRefs", "binding", "merge"}, k.Options...)
 	for _, f := range reflect.VisibleFields(specOf(k.New()).Type()) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
@@ -45,6 +48,9 @@ func newSchema(k Kind) schema {
 		}
 		if slices.Contains(k.BeforeRedirect, name) {
 			s.beforeRedirect |= 1 << len(s.fields)
+		}
+		if slices.Contains(k.Essential, name) {
+			s.essential |= 1 << len(s.fields)
 		}
 		s.fields = append(s.fields, specField{name, f.Index})
 	}
@@ -61,6 +67,7 @@ func (s schema) read(o object.Object) declaration {
 			d.Fields |= 1 << i
 		}
 	}
+	d.FailClosed = s.failClosed || d.Fields&s.essential != 0
 	return d
 }
 

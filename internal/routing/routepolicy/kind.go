@@ -50,6 +50,8 @@ type Effect struct {
 	// Invalid and Refs fail the conditions Accepted and ResolvedRefs. Their Field is the full path. Either
 	// makes the policy unusable, and the other fields are then ignored.
 	Invalid, Refs condition.Problem
+	// OptionalRefs fails ResolvedRefs too, but leaves the policy usable.
+	OptionalRefs condition.Problem
 
 	Chains []stage.Chain // at most one per stage
 	// Resources holds the clusters and secrets that the chains need, other than those of [Env.Backend].
@@ -57,6 +59,10 @@ type Effect struct {
 	// settings the policy has.
 	Resources []*resource.Resource
 	Defaults  httprule.Defaults
+	Action    httprule.Action
+	// ErrorPages and GRPCWeb run before the Chains of all policies, on HTTP and gRPC routes respectively. Query runs
+	// after their checks and limits. The kind names these chains.
+	ErrorPages, GRPCWeb, Query *stage.Chain
 	// Tuned gives the backends of the targets their own clusters, with the settings of [Kind.Tuning].
 	Tuned bool
 }

@@ -41,7 +41,7 @@ func (p *Policies) effective(c *incremental.Node, at Site, rule string, toHTTPS 
 	for _, kind := range p.config.Kinds {
 		r := resolver{Policies: p, node: c, at: at, kind: kind, schema: p.schemas[kind.Kind]}
 		for _, e := range r.bind(r.inherit(targets)) {
-			if e = r.narrow(e, toHTTPS); e.usable() || kind.FailClosed {
+			if e = r.narrow(e, toHTTPS); e.usable() || e.FailClosed {
 				list = append(list, e)
 			}
 		}
@@ -49,11 +49,11 @@ func (p *Policies) effective(c *incremental.Node, at Site, rule string, toHTTPS 
 	return list
 }
 
-// candidates returns the policies of a target. It passes over an unusable policy, unless its kind fails closed.
+// candidates returns the policies of a target. It passes over an unusable policy, unless it fails closed.
 func (r resolver) candidates(t policy.Target) (list []effective) {
 	for _, name := range r.attached.Get(r.node, kindTarget{r.kind.Kind, t}) {
 		k := name.Object(r.kind.Kind)
-		if of := r.compiled.Get(r.node, usage{Policy: k, Gateway: r.at.Gateway}); of.usable() || r.kind.FailClosed {
+		if of := r.compiled.Get(r.node, usage{Policy: k, Gateway: r.at.Gateway}); of.usable() || of.FailClosed {
 			list = append(list, effective{AppliedPolicy: route.AppliedPolicy{Policy: k, Target: t.Object, Section: t.Section}, compiled: of})
 		}
 	}
@@ -133,5 +133,6 @@ func (r resolver) narrow(e effective, toHTTPS bool) effective {
 		e.compiled = r.partial.Get(r.node, part{usage{Policy: e.Policy, Gateway: r.at.Gateway}, e.omitted})
 	}
 	e.Omitted, e.Denies, e.Restricts = r.schema.names(e.omitted), !e.usable(), r.kind.restricts(e.Effect)
+	e.Hides = e.Denies || e.Action.Direct != nil && e.Action.Direct.Status >= 400
 	return e
 }

@@ -38,7 +38,7 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 			v, known := out.Gateways[gw]
 			if !known {
 				of := p.compiled.Get(c, usage{k, gw})
-				v, out.Message = verdict(kind, of.Effect), p.noteEmptyServices(c, out.Message, of.Backends)
+				v, out.Message = verdict(of), p.noteEmptyServices(c, out.Message, of.Backends)
 				v.Rejected = v.Rejected.And(p.overflow(c, usage{k, gw}))
 			}
 			v.Rejected = v.Rejected.And(problem)
@@ -100,16 +100,16 @@ func (p *Policies) conflict(c *incremental.Node, k object.Key, t policy.Target) 
 }
 
 // verdict returns the problems of a compiled policy, and their consequence.
-func verdict(kind Kind, e Effect) policy.Verdict {
+func verdict(e compiled) policy.Verdict {
 	if e.usable() {
-		return policy.Verdict{}
+		return policy.Verdict{Refs: e.OptionalRefs}
 	}
 	v := policy.Verdict{Rejected: e.Invalid, Refs: e.Refs}
 	if v.Rejected.IsZero() {
 		v.Rejected = e.Refs
 		v.Rejected.Reason = string(gatewayv1.PolicyReasonInvalid)
 	}
-	if kind.FailClosed {
+	if e.FailClosed {
 		v.Rejected.Message += "; requests to the policy's targets fail"
 	} else {
 		v.Rejected.Message += "; the policy is ignored"

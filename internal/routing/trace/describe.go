@@ -64,6 +64,13 @@ func describeMismatch(r route.Route, failed simulate.Mismatch, request simulate.
 // cluster name to the name of its Service port.
 func describeFilters(r route.Route, backend func(string) string) []Filter {
 	list := filters(r.Filters, "", backend)
+	for _, c := range r.Captures {
+		f := Filter{Type: "URLRewrite", Detail: fmt.Sprintf("path %q if it matches %s", c.Template, c.Pattern)}
+		if c.Redirect != nil {
+			f.Type = "RequestRedirect"
+		}
+		list = append(list, f)
+	}
 	if r.Timeout > 0 {
 		list = append(list, Filter{Type: "Timeout", Detail: r.Timeout.String()})
 	}

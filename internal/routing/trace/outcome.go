@@ -77,6 +77,8 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 		o.Message = "the proxy answers the CORS preflight request"
 	case strings.HasSuffix(action.Route, "/preflight-refused"):
 		o.Message = "the CORS filter does not allow the origin"
+	case action.Location == "" && rule.Direct != nil:
+		o.Message = "the directResponse of a TrafficPolicy"
 	case action.Location == "":
 		o.Message = a.failure(rule)
 	}
@@ -103,6 +105,9 @@ func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
 		return Outcome{}, fmt.Sprintf("backend %s has no endpoints: %s", backendName(s), of.EmptyReason)
 	}
 	o.Backend = backendName(s)
+	if s.Unverified {
+		a.note("backend %s is reached over TLS, without verifying its certificate", o.Backend)
+	}
 	if of.Dropped != "" {
 		a.note("backend %s: %s", o.Backend, of.Dropped)
 	}

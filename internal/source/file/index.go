@@ -68,6 +68,7 @@ type version struct {
 	raw     []byte
 	shared  bool // object has been emitted and must not be modified
 	implied bool // a Namespace that has no manifest
+	standIn bool // replaces an invalid policy
 }
 
 // loaded is a parsed file that has not been applied to the index yet.
@@ -531,7 +532,7 @@ func (x *index) findingsOf(c *declaration) []manifest.Finding {
 		*last = addClause(*last, fmt.Sprintf("and %d more", more))
 	}
 	switch {
-	case owner == c && standin.Needed(c.key.Kind):
+	case owner == c && (standin.Needed(c.key.Kind) || c.good.standIn):
 		*last = addClause(*last, "requests to the policy's targets fail")
 	case owner == nil:
 		*last = addClause(*last, "there is no good version to fall back to, so the object is not in effect")

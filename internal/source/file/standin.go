@@ -18,7 +18,11 @@ import (
 // good version in the same file or, for a policy that fails closed, a stand-in. The stand-in also has the
 // targets of the earlier versions, because the edit may have damaged the list of targets.
 func fallback(key object.Key, raw []byte, previous, live *version) *version {
-	if !standin.Needed(key.Kind) {
+	var good []byte
+	if previous != nil {
+		good = previous.raw
+	}
+	if !standin.Needed(key.Kind) && !standin.Exposes(key.Kind, raw, good) {
 		return previous
 	}
 	// The state directory uses the key in file names. Such a key never had a good version.
@@ -36,7 +40,7 @@ func fallback(key object.Key, raw []byte, previous, live *version) *version {
 		return previous
 	}
 	sum := sha256.Sum256(text)
-	return &version{object: policy, content: sum, whole: sum, raw: text}
+	return &version{object: policy, content: sum, whole: sum, raw: text, standIn: true}
 }
 
 // closePolicies declares stand-ins for the new, changed and malformed policies of a file with a syntax error.
@@ -54,6 +58,9 @@ func (x *index) closePolicies(f *file, policies []manifest.Document, t *touched)
 			continue
 		}
 		v := fallback(key, raw, previous, x.live[key])
+		if v != nil && !v.standIn { // the last good version exposes nothing
+			continue
+		}
 		if key.Name == "" || v == nil || !standin.HasTargets(v.raw) {
 			f.policyNote = fmt.Sprintf("; the name or targets of one %s cannot be read, so that policy protects nothing", key.Kind)
 			continue

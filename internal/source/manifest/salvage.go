@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/source/standin"
 )
 
 // salvage returns the policies that fail closed in a file with a syntax error. See [File.Salvaged].
@@ -20,7 +22,7 @@ func salvage(text []byte) (policies []Document) {
 			documents = scan(c.text)
 		}
 		for i := range documents {
-			if d, _ := routing.Describe(documents[i].Key.Kind); d.FailClosed {
+			if d, _ := routing.Describe(documents[i].Key.Kind); d.FailClosed || len(standin.Essentials(d.Kind, documents[i].Raw)) > 0 {
 				policies = append(policies, Document{Key: documents[i].Key, Raw: documents[i].Raw})
 			}
 		}
@@ -39,6 +41,7 @@ type outline struct {
 	apiVersion string
 	key        object.Key
 	binding    bool
+	words      []string            // the other words after the metadata, which include the names of settings
 	section    string              // the last of metadata, spec and targetRefs
 	targets    []map[string]string // may include other references, which have no kind of a target
 }
@@ -69,6 +72,10 @@ func scan(text []byte) (documents []Document) {
 			}
 			o.set(name, value)
 			i++
+		default:
+			if o.section != "metadata" {
+				o.words = append(o.words, name)
+			}
 		}
 	}
 	return o.appendTo(documents)
@@ -95,7 +102,13 @@ func (o *outline) set(name, value string) {
 // appendTo appends the object, unless its kind is unknown or belongs to another API group.
 func (o *outline) appendTo(documents []Document) []Document {
 	d, known := routing.Describe(o.key.Kind)
-	raw, err := json.Marshal(map[string]any{"targetRefs": o.targets, "binding": o.binding})
+	spec := map[string]bool{}
+	for _, name := range d.Essential {
+		if slices.Contains(o.words, name) {
+			spec[name] = true
+		}
+	}
+	raw, err := json.Marshal(map[string]any{"spec": spec, "targetRefs": o.targets, "binding": o.binding})
 	if !known || err != nil || o.apiVersion != "" && !strings.HasPrefix(o.apiVersion, d.Resource.Group) {
 		return documents
 	}

@@ -31,6 +31,8 @@ type target struct {
 type standInSpec struct {
 	TargetRefs []target `json:"targetRefs"`
 	Binding    bool     `json:"binding,omitempty"`
+	// DirectResponse is for a kind whose policies do nothing if they only have targets.
+	DirectResponse json.RawMessage `json:"directResponse,omitempty"`
 }
 
 // Needed reports whether an invalid object of the kind needs a stand-in.
@@ -54,7 +56,7 @@ func New(k object.Key, manifests ...[]byte) (policy object.Object, manifest []by
 	manifest, err = json.Marshal(map[string]any{
 		"apiVersion": d.Resource.GroupVersion().String(), "kind": k.Kind,
 		"metadata": map[string]string{"namespace": k.Namespace, "name": k.Name},
-		"spec":     standInSpec{targets, slices.ContainsFunc(manifests, mayBind)},
+		"spec":     standInSpec{targets, slices.ContainsFunc(manifests, mayBind), failure(d)},
 	})
 	if policy = d.New(); err == nil {
 		err = json.Unmarshal(manifest, policy)

@@ -99,7 +99,7 @@ func (g *generator) set(data []byte) []object.Object {
 		}
 		add(raw)
 	}
-	for _, raw := range g.authPolicies(targetsIn(out)) {
+	for _, raw := range append(g.authPolicies(targetsIn(out)), g.trafficPolicies(targetsIn(out))...) {
 		add(raw)
 	}
 	keys := make([]object.Key, 0, len(out))

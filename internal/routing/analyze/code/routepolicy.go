@@ -31,7 +31,7 @@ func routePolicies() []Code {
 		},
 		{
 			ID: "AET3303", Severity: Error, Title: "a TrafficPolicy is invalid or cannot apply to its target",
-			Meaning: "The policy has a value that Aether cannot apply, or its target carries no HTTP requests of a Gateway. The policy is ignored, and traffic is served without it.",
+			Meaning: "The policy has a value that Aether cannot apply, or its target carries no HTTP requests of a Gateway. The policy is ignored, and traffic is served without it. If it has backendTLS, directResponse, redirects or rewrites, requests to its targets get 500 instead.",
 			Fix:     "Correct the field named in the message.",
 			From:    []Condition{{traffic, accepted, ""}},
 		},

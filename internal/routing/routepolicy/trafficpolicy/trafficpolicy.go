@@ -25,11 +25,13 @@ func Kind() routepolicy.Kind {
 			New:          func() object.Object { return &trafficv1.TrafficPolicy{} },
 			PolicyStatus: func(o object.Object) *gatewayv1.PolicyStatus { return &o.(*trafficv1.TrafficPolicy).Status },
 			Optional:     true, // the CRD chart may be older than the controller
+			Essential:    []string{"backendTLS", "directResponse", "redirects", "rewrites"},
 		},
 		Targets: func(o object.Object) []gatewayv1.LocalPolicyTargetReferenceWithSectionName {
 			return specOf(o).TargetRefs
 		},
-		Compile: func(o object.Object, _ routepolicy.Env) routepolicy.Effect { return compile(specOf(o)) },
+		References: references,
+		Compile:    func(o object.Object, env routepolicy.Env) routepolicy.Effect { return compile(specOf(o), env) },
 		Tuning: func(o object.Object) envoy.Tuning {
 			t, _ := tuning(specOf(o)) // no route uses the clusters of an invalid policy
 			return t
@@ -40,18 +42,21 @@ func Kind() routepolicy.Kind {
 func specOf(o object.Object) *trafficv1.TrafficPolicySpec { return &o.(*trafficv1.TrafficPolicy).Spec }
 
 // compile repeats the checks of the CRD that Envoy depends on, because a newer CRD may allow other values.
-func compile(spec *trafficv1.TrafficPolicySpec) routepolicy.Effect {
+func compile(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) routepolicy.Effect {
 	limits, badLimit := rateLimits(spec.RateLimits)
 	bodies, badBody := content(spec)
 	defaults, badDefault := httprule.NewDefaults(timeouts(spec.Timeouts), retry(spec.Retry))
 	tuned, badTuning := tuning(spec)
+	changes, badAction := action(spec, env)
 	if !badDefault.IsZero() {
 		badDefault.Reason = string(gatewayv1.PolicyReasonInvalid)
 	}
-	return routepolicy.Effect{
-		Invalid: cmp.Or(badLimit, badBody, badDefault, badTuning).At("spec"),
-		Chains:  slices.Concat(limits, bodies), Defaults: defaults, Tuned: tuned != envoy.Tuning{},
+	e := routepolicy.Effect{
+		Invalid: cmp.Or(badLimit, badBody, badDefault, badTuning, badAction).At("spec"),
+		Chains:  slices.Concat(limits, bodies), Defaults: defaults, Action: changes, Tuned: tuned != envoy.Tuning{},
 	}
+	addOuterChains(&e, spec, env)
+	return e
 }
 
 // invalid returns the problem of a field, or no problem if err is nil.

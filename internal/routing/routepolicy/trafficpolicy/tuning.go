@@ -21,7 +21,10 @@ func tuning(spec *trafficv1.TrafficPolicySpec) (envoy.Tuning, condition.Problem)
 	if c := spec.CircuitBreaker; c != nil {
 		t.Breaker = envoy.CircuitBreaker{Connections: count(c.MaxConnections, 0), PendingRequests: count(c.MaxPendingRequests, 0), Requests: count(c.MaxRequests, 0)}
 	}
-	return t, cmp.Or(invalid("loadBalancer", badBalancer), invalid("healthCheck", badCheck))
+	if tls := spec.BackendTLS; tls != nil {
+		t.ServerName = envoy.ServerName(ptr.Deref(tls.ServerName, ""))
+	}
+	return t, cmp.Or(invalid("loadBalancer", badBalancer), invalid("healthCheck", badCheck), invalid("backendTLS.serverName", t.ServerName.Validate()))
 }
 
 func balancer(in *trafficv1.LoadBalancer) (envoy.Balancer, error) {

@@ -1,0 +1,18 @@
+package route
+
+import (
+	"regexp"
+	"strings"
+)
+
+// preflightConditions converts header conditions into those for the preflight of a gRPC-Web call. A preflight has the names
+// of the call's metadata, but not their values.
+func preflightConditions(headers []HeaderMatch) (list []HeaderMatch) {
+	for _, h := range headers {
+		if !strings.HasPrefix(h.Name, ":") && h.Name != "origin" && h.Name != "host" {
+			h = HeaderMatch{Name: "access-control-request-headers", Value: `(?i)(?:.*[, ])?` + regexp.QuoteMeta(h.Name) + `(?:[, ].*)?`, Regex: true}
+		}
+		list = append(list, h)
+	}
+	return list
+}

@@ -1,0 +1,70 @@
+package httprule
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/routing/key"
+)
+
+// Action holds the settings with which a policy changes what a rule does. The zero value changes nothing.
+type Action struct {
+	Redirects, Rewrites []route.Capture
+	Direct              *route.Direct
+	IdleTimeout         time.Duration  // may be wire.Never
+	Session             *route.Session // an empty Name or Path selects the rule's default
+	GRPCWeb             *route.CORS    // for gRPC routes
+	UnverifiedTLS       bool
+}
+
+// Or adds the settings of a policy with lower precedence. Its redirects cannot get ahead of a's direct response.
+func (a Action) Or(o Action) Action {
+	if a.Direct == nil {
+		a.Redirects, a.Direct = slices.Concat(a.Redirects, o.Redirects), o.Direct
+	}
+	a.Rewrites = slices.Concat(a.Rewrites, o.Rewrites)
+	a.IdleTimeout, a.Session, a.GRPCWeb = cmp.Or(a.IdleTimeout, o.IdleTimeout), cmp.Or(a.Session, o.Session), cmp.Or(a.GRPCWeb, o.GRPCWeb)
+	a.UnverifiedTLS = a.UnverifiedTLS || o.UnverifiedTLS
+	return a
+}
+
+// Apply applies an action, except for its session and TLS. It must follow [Match.Default].
+func (m *Match) Apply(a Action) {
+	m.Captures, m.IdleTimeout = a.Redirects, cmp.Or(a.IdleTimeout, m.IdleTimeout)
+	if a.Direct != nil {
+		m.Direct, m.Backends, m.Filters = a.Direct, nil, route.Filters{Response: m.Response, CORS: m.CORS}
+	}
+	if len(m.Backends) > 0 {
+		m.Captures = slices.Concat(a.Redirects, a.Rewrites)
+	}
+	if m.GRPC {
+		m.CORS = a.GRPCWeb
+	}
+}
+
+// DefaultSession gives a match of the set a policy's session, unless its rule has one. backend returns the
+// Service port of a cluster, and whether it has endpoints.
+func (s Set) DefaultSession(m *Match, session *route.Session, backend func(cluster string) (key.Service, bool)) {
+	if session == nil || m.Session != nil || len(m.Backends) == 0 {
+		return
+	}
+	path := m.Path.CookiePath()
+	for i := range s.Matches {
+		if other := &s.Matches[i]; other.Rule == m.Rule {
+			path = commonPath(path, other.Path.CookiePath())
+		}
+	}
+	m.Session, m.Backends = new(*session), slices.Clone(m.Backends)
+	m.Session.Path = cmp.Or(session.Path, path)
+	rule := m.Name[:strings.LastIndexByte(m.Name, '/')]
+	m.Session.Name = cmp.Or(session.Name, defaultSessionName(rule+CookiePathSeparator+m.Session.Path))
+	var refs references
+	for i := range m.Backends {
+		if k, populated := backend(m.Backends[i].Cluster); populated {
+			m.Backends[i].Pin = refs.pin(k)
+		}
+	}
+}
