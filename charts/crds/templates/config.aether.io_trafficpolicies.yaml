@@ -548,6 +548,10 @@ spec:
                       none.
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use whole numbers with the unit h, m, s or ms, such
+                        as 30s or 1500ms
+                      rule: self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')
                   codes:
                     description: Response statuses to retry. Failed connections, resets
                       and attempts that time out are always retried.
@@ -702,17 +706,29 @@ spec:
                     description: Time for one attempt. 0s disables it.
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use whole numbers with the unit h, m, s or ms, such
+                        as 30s or 1500ms
+                      rule: self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')
                   idle:
                     description: |-
                       Time without data in either direction that ends a request, WebSocket or gRPC stream. It replaces the Gateway's
                       stream idle timeout, and also applies to rules with their own timeouts. 0s disables it.
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use whole numbers with the unit h, m, s or ms, such
+                        as 30s or 1500ms
+                      rule: self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')
                   request:
                     description: Time from the end of the request to the end of the
                       response, including retries, such as 30s. 0s disables it.
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: use whole numbers with the unit h, m, s or ms, such
+                        as 30s or 1500ms
+                      rule: self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')
                 type: object
             required:
             - targetRefs

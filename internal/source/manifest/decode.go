@@ -113,9 +113,8 @@ func (r *decoding) addErrors(errs field.ErrorList) {
 			r.Findings = append(r.Findings, f)
 			continue
 		}
-		inside := func(o *field.Error) bool { return o.Field != e.Field && within(o.Field, e.Field) }
-		if strings.Contains(e.Detail, " evaluating rule: ") && slices.ContainsFunc(errs, inside) {
-			continue // a CEL rule could not read a malformed value, which has its own error
+		if followsFromAnother(e, errs) {
+			continue
 		}
 		path := e.Field
 		if path == "<nil>" {
@@ -123,6 +122,17 @@ func (r *decoding) addErrors(errs field.ErrorList) {
 		}
 		r.reject(path, r.explain(e))
 	}
+}
+
+// followsFromAnother reports whether a CEL rule failed only because of a malformed value that has its own error.
+// The rule either could not read the value, or describes the form of a duration for users of an API server.
+func followsFromAnother(e *field.Error, all field.ErrorList) bool {
+	return slices.ContainsFunc(all, func(o *field.Error) bool {
+		if o.Field == e.Field {
+			return o != e && strings.Contains(o.Detail, durationPattern)
+		}
+		return within(o.Field, e.Field) && strings.Contains(e.Detail, " evaluating rule: ")
+	})
 }
 
 // quoteHint is appended when YAML parsed an intended string, such as y or 1.0, as another type.

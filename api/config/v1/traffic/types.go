@@ -233,15 +233,18 @@ type KeyName string
 type Timeouts struct {
 	// Time from the end of the request to the end of the response, including retries, such as 30s. 0s disables it.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')",message="use whole numbers with the unit h, m, s or ms, such as 30s or 1500ms"
 	Request *gatewayv1.Duration `json:"request,omitempty"`
 
 	// Time for one attempt. 0s disables it.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')",message="use whole numbers with the unit h, m, s or ms, such as 30s or 1500ms"
 	BackendRequest *gatewayv1.Duration `json:"backendRequest,omitempty"`
 
 	// Time without data in either direction that ends a request, WebSocket or gRPC stream. It replaces the Gateway's
 	// stream idle timeout, and also applies to rules with their own timeouts. 0s disables it.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')",message="use whole numbers with the unit h, m, s or ms, such as 30s or 1500ms"
 	Idle *gatewayv1.Duration `json:"idle,omitempty"`
 }
 
@@ -265,5 +268,6 @@ type Retry struct {
 
 	// Average wait before a retry, such as 100ms. Default none.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')",message="use whole numbers with the unit h, m, s or ms, such as 30s or 1500ms"
 	Backoff *gatewayv1.Duration `json:"backoff,omitempty"`
 }
