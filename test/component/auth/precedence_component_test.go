@@ -85,6 +85,25 @@ func TestPrecedence(t *testing.T) {
 		r.expect(t, 429, "http://limited.test/", valid(nil))
 		r.expect(t, 404, "http://both.test/INNER", valid(nil))
 	})
+	t.Run("both policies check a password", func(t *testing.T) {
+		const hash = "$apr1$abcdefgh$nnD0eeM.fUjHm/8Cu1ab.." // of "example"; the auth service checks such hashes
+		users := func(name string) string {
+			return secret(name, ".htpasswd", fmt.Sprintf("ann:%s\n%s:%[1]s", hash, name))
+		}
+		checks := func(name string) string { return "basic: {secretRef: {name: " + name + "}}, " + external(name) }
+		r.apply(t, users("outer"), users("inner"), nested("passwords", "binding: true, "+checks("outer"), checks("inner")))
+		for range 2 { // the second round uses cached decisions
+			r.expect(t, 200, "http://passwords.test/", basic("outer:example"))
+			r.expect(t, 200, "http://passwords.test/inner", basic("ann:example"))
+			r.expect(t, 401, "http://passwords.test/inner", basic("outer:example"))
+			r.expect(t, 401, "http://passwords.test/inner", basic("inner:example"))
+			for _, name := range []string{"X-Deny-Outer", "X-Deny-Inner"} {
+				h := basic("ann:example")
+				h[name] = "1"
+				r.expect(t, 418, "http://passwords.test/inner", h)
+			}
+		}
+	})
 	t.Run("a merged policy keeps the other settings", func(t *testing.T) {
 		r.apply(t, nested("token", outer, "merge: true, "+token("inner")), nested("check", outer, "merge: true, "+external("inner")))
 		r.expect(t, 200, "http://token.test/inner", valid(headers{"X-Outer": "bad"}))
