@@ -33,6 +33,7 @@ type AppliedPolicy struct {
 	// RedirectsFirst means that checks are omitted because the route only redirects to HTTPS.
 	RedirectsFirst bool
 	Omitted        []string // the fields of the policy's spec that do not apply to the route
+	Paths          []OwnPath
 }
 
 // applyPolicies makes the given Envoy routes run the filters of r's policies.

@@ -20,12 +20,14 @@ const (
 	dotSegment = `(?i).*(?:` + slash + `)\.\.?` + anyRest
 )
 
-// WithGuards returns the ordered routes of a virtual host, with the guards that its protected routes need.
+// WithGuards returns the ordered routes of a virtual host, with the guards that its protected routes need, and
+// the routes for each [OwnPath] of their policies.
 func WithGuards(host string, routes []Route) []Route {
 	if !needsGuards(routes) {
 		return routes
 	}
-	out := []Route{{Name: host + "|dot-segment", Path: PathMatch{PathRegex, dotSegment}, NotFound: true}}
+	out, last := ownRoutes(host, routes)
+	out = append(out, Route{Name: host + "|dot-segment", Path: PathMatch{PathRegex, dotSegment}, NotFound: true})
 	var pending []Route
 	for i, r := range routes {
 		out = append(out, r)
@@ -37,7 +39,7 @@ func WithGuards(host string, routes []Route) []Route {
 			out, pending = append(out, pending...), nil
 		}
 	}
-	return out
+	return append(out, last...)
 }
 
 // needsGuards reports whether a host has a protected route, unless the same checks cover all its requests.

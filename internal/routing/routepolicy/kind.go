@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -53,7 +54,8 @@ type Effect struct {
 	// OptionalRefs fails ResolvedRefs too, but leaves the policy usable.
 	OptionalRefs condition.Problem
 
-	Chains []stage.Chain // at most one per stage
+	Chains    []stage.Chain   // at most one per stage
+	Endpoints []route.OwnPath // the requests that the chains answer themselves
 	// Resources holds the clusters and secrets that the chains need, other than those of [Env.Backend].
 	// Name them with [Env.Name]. A name must have the same content for every Gateway, and whichever other
 	// settings the policy has.

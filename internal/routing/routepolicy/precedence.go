@@ -133,6 +133,7 @@ func (r resolver) narrow(e effective, toHTTPS bool) effective {
 		e.compiled = r.partial.Get(r.node, part{usage{Policy: e.Policy, Gateway: r.at.Gateway}, e.omitted})
 	}
 	e.Omitted, e.Denies, e.Restricts = r.schema.names(e.omitted), !e.usable(), r.kind.restricts(e.Effect)
+	e.Paths = e.Endpoints
 	e.Hides = e.Denies || e.Action.Direct != nil && e.Action.Direct.Status >= 400
 	return e
 }

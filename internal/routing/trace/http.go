@@ -64,7 +64,7 @@ func (a *attempt) addNormalizationNotes(received simulate.Received) {
 // selectRule applies the first entry that matches, and records the others as candidates.
 func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) error {
 	var best *table.Entry
-	guarded := false
+	preempted := "" // why a route of the proxy's own takes the request
 	for i := range entries {
 		e := &entries[i]
 		if !e.NotFound && a.tried[matchID{e.Origin, e.Rule, e.Index}] { // a route with several hostnames is in several virtual hosts
@@ -81,17 +81,19 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 		}
 		c := Candidate{Object: e.Origin.String(), Path: matchPath(e.Rule, e.Index)}
 		switch {
+		case e.NotFound && (len(actions) == 0 || best != nil || preempted != ""):
+		case e.NotFound && len(e.Policies) > 0:
+			preempted = fmt.Sprintf("the path belongs to the login of %s", e.Policies[0].Policy)
+			a.respond(302, preempted)
 		case e.NotFound:
-			if len(actions) > 0 && best == nil {
-				guarded = true
-				a.respond(404, "a backend could mistake the path for one that an AuthPolicy protects")
-			}
+			preempted = "the path is another spelling of a protected path"
+			a.respond(404, "a backend could mistake the path for one that an AuthPolicy protects")
 		case len(actions) == 0:
 			c.Reason = NoMatch
 			c.Field, c.Message = describeMismatch(e.Route, failed, received.Request)
 			a.add(c)
-		case guarded:
-			c.Reason, c.Message = LowerPrecedence, "the path is another spelling of a protected path"
+		case preempted != "":
+			c.Reason, c.Message = LowerPrecedence, preempted
 			a.add(c)
 		case best == nil:
 			best = e

@@ -10,6 +10,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/htpasswd"
 	"aether.io/aether/internal/model/object"
@@ -47,7 +48,7 @@ func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
 	if spec.ClientIP != nil {
 		model.Allow, model.Deny = c.ranges("spec.clientIP.allow", spec.ClientIP.Allow), c.ranges("spec.clientIP.deny", spec.ClientIP.Deny)
 	}
-	var effect routepolicy.Effect
+	effect := routepolicy.Effect{Endpoints: loginPaths(model.Login)}
 	if len(c.invalid)+len(c.refs) == 0 {
 		var err error
 		if effect.Chains, effect.Resources, err = model.Encode(); err != nil {
@@ -55,6 +56,9 @@ func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
 		} else if spec.Public != (len(effect.Chains) == 0) {
 			c.reject("spec", "set either public: true, or at least one check")
 		}
+	}
+	if len(effect.Chains) > 0 { // a virtual host has both once
+		effect.Chains[0].Footprint += route.OwnPathFootprint(effect.Endpoints)
 	}
 	effect.Invalid, effect.Refs = condition.Combine(c.invalid), condition.Combine(c.refs)
 	return effect
