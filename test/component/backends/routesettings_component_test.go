@@ -91,7 +91,7 @@ func TestRouteSettings(t *testing.T) {
 	for name, test := range map[string]func(*settingsRig){
 		"unverified TLS": (*settingsRig).unverifiedTLS, "invalid policies": (*settingsRig).invalidPolicies, "error pages": (*settingsRig).errorPages,
 		"binding policy": (*settingsRig).pagesBehindBindingPolicy, "idle timeout": (*settingsRig).idleTimeout, "gRPC": (*settingsRig).grpcCalls,
-		"queries": (*settingsRig).queries,
+		"queries": (*settingsRig).queries, "external check": (*settingsRig).behindExternalCheck,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &settingsRig{*shared}
@@ -238,6 +238,18 @@ func (w *settingsRig) pagesBehindBindingPolicy() {
 		tenant.Replace(routeWith("tenant", "echo", "errorPages: [{codes: [403], body: page}]")))
 	w.expect("GET owner /", "403 page")
 	w.expect("GET tenant /", "403 RBAC: access denied")
+}
+
+// behindExternalCheck combines the scripts with a filter that pauses requests, and that shares their stages.
+func (w *settingsRig) behindExternalCheck() {
+	w.use(w.pageService(), policyFor("AuthPolicy", "HTTPRoute", "checked",
+		"clientIP: {deny: [192.0.2.0/24]}, external: {protocol: HTTP, backendRef: {name: echo, port: 80}, requestHeaders: [echo-status]}"),
+		routeWith("checked", "echo", `errorPages: [{codes: [401], backendRef: {name: pages, port: 80}}], rewrites: [{pattern: "/(a)", path: "/?p=$1"}],
+  rateLimits: [{requests: 1000, unit: Second}]`))
+	w.expect("POST checked /a?b order", "401 page for checked/a?b", "echo-status", "401")
+	if got, _ := w.call(port, "POST checked /a order"); !strings.Contains(got, `"/?p=a"`) || !strings.Contains(got, `"order"`) {
+		w.t.Errorf("an allowed request got %s, want the new path and the body", got)
+	}
 }
 
 func (w *settingsRig) idleTimeout() {
