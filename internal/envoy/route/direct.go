@@ -1,8 +1,6 @@
 package route
 
 import (
-	"net/http"
-
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 
@@ -21,7 +19,7 @@ func (d Direct) Validate() error {
 	switch {
 	case d.Status < 200 || d.Status > 599 || d.Status/100 == 3: // Envoy would redirect to the request's own URL
 		return check.Invalid("statusCode", "must be from 200 to 299 or from 400 to 599; use redirects for a redirect")
-	case d.Body != "" && (d.Status == http.StatusNoContent || d.Status == http.StatusResetContent):
+	case d.Body != "" && (d.Status == 204 || d.Status == 205):
 		return check.Invalid("body", "is not allowed with status %d", d.Status)
 	}
 	return check.Within("contentType", checkValue(d.ContentType))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -26,7 +25,7 @@ func action(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) (a httprule.
 	note := func(field string, err error) { problem = cmp.Or(problem, invalid(field, err)) }
 	for i, in := range spec.Redirects {
 		c, err := capture(in.Rewrite, &route.Redirect{
-			Scheme: ptr.Deref(in.Scheme, ""), Host: string(ptr.Deref(in.Hostname, "")), Port: count(in.Port, 0), Status: count(in.StatusCode, http.StatusFound),
+			Scheme: ptr.Deref(in.Scheme, ""), Host: string(ptr.Deref(in.Hostname, "")), Port: count(in.Port, 0), Status: count(in.StatusCode, 302),
 		})
 		a.Redirects = append(a.Redirects, c)
 		note(fmt.Sprintf("redirects[%d]", i), err)
@@ -83,7 +82,7 @@ func session(in *trafficv1.SessionCookie) *route.Session {
 
 func grpcWebCORS(in *trafficv1.GRPCWeb) *route.CORS {
 	c := &route.CORS{
-		GRPCWeb: true, Credentials: in.AllowCredentials, MaxAge: preflightMaxAge, Methods: []string{http.MethodPost}, Headers: []string{"*"},
+		GRPCWeb: true, Credentials: in.AllowCredentials, MaxAge: preflightMaxAge, Methods: []string{"POST"}, Headers: []string{"*"},
 		Expose: []string{"grpc-status", "grpc-message", "grpc-status-details-bin"},
 	}
 	for _, origin := range in.AllowOrigins {
