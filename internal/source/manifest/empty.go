@@ -30,49 +30,39 @@ func (k kind) restrictingFields() []string {
 	case k.Kind == object.ReferenceGrant:
 		return []string{"spec.to.name"}
 	case k.Kind == object.GatewayParameters:
-		return []string{"spec.service.loadBalancerSourceRanges", "spec.clients.proxyProtocol.trustedCIDRs", "spec.clients.clientCertificates"}
+		return []string{"spec.service.loadBalancerSourceRanges", "spec.clients.proxyProtocol.trustedCIDRs", "spec.clients.trustedProxies.cidrs", "spec.clients.tls.clientCertificates"}
 	}
 	return nil
 }
 
-// mayBeEmpty reports whether a field under [kind.restrictingFields] may be null or, if null is false, an empty
-// list. It lists the exceptions, so that a field that is added later is covered.
-func (k kind) mayBeEmpty(field string, null bool) bool {
-	if !null && !k.restrictsAccess() { // in GatewayParameters, [] overrides the list of the class
-		return true
-	}
+// mayBeNull reports whether a field under [kind.restrictingFields] restricts nothing. It lists the exceptions, so
+// that a field that is added later is covered.
+func (k kind) mayBeNull(field string) bool {
 	parent, name := field[:strings.LastIndex(field, ".")+1], field[strings.LastIndex(field, ".")+1:]
 	if strings.Contains(parent, ".matchLabels.") { // the name is a label key
 		return false
 	}
 	switch name {
 	case "public", "realm", "scopes", "redirectPath", "logoutPath", "clientAuthentication", "forwardAccessToken", "timeoutMilliseconds",
+		"endSessionEndpoint", "postLogoutURL", "cookieDomain", "preserveAuthorization", "allowPreflights", "allowAny2xx", "signInURL", "listFormat",
 		"selector", "values", "group", "kind":
 		return true
-	case "claimHeaders", "identityHeaders", "requestHeaders", "matchExpressions":
-		return !null
 	}
 	return k.Kind == object.AccessPolicy && field == "spec.allow" // the policy then allows nothing
 }
 
-// emptyField is a null or an empty list that can widen access.
-type emptyField struct {
-	path string
-	null bool
-}
-
-// emptyFields returns the empty fields of a spec that has not been pruned.
-func (k kind) emptyFields(spec any) (found []emptyField) {
+// emptyFields returns the paths of the nulls that can widen access, in a spec that has not been pruned.
+func (k kind) emptyFields(spec any) (found []string) {
 	roots := k.restrictingFields()
 	if roots == nil {
 		return nil
 	}
 	var walk func(value any, path, field string)
 	walk = func(value any, path, field string) {
-		list, isList := value.([]any)
+		list, _ := value.([]any)
 		restricts := slices.ContainsFunc(roots, func(root string) bool { return strings.HasPrefix(field+".", root+".") })
-		if null := value == nil; (null || isList && len(list) == 0) && restricts && !k.mayBeEmpty(field, null) {
-			found = append(found, emptyField{path, null})
+		if value == nil && restricts && !k.mayBeNull(field) {
+			found = append(found, path)
 		}
 		for i, item := range list {
 			walk(item, fmt.Sprintf("%s[%d]", path, i), field)
@@ -88,33 +78,30 @@ func (k kind) emptyFields(spec any) (found []emptyField) {
 
 // reportEmpty adds a finding for each empty field that has none yet. A stored object is not rejected, because
 // the controller uses it.
-func (r *decoding) reportEmpty(fields []emptyField) {
-	for _, e := range fields {
-		if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Path == e.path || f.Unknown && within(e.path, f.Path) }) {
+func (r *decoding) reportEmpty(fields []string) {
+	for _, path := range fields {
+		if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Path == path || f.Unknown && within(path, f.Path) }) {
 			continue
 		}
 		severity, state := Refused, "has no value"
 		if r.doc.Stored {
 			severity, state = Warning, "had no value in the last kubectl apply"
 		}
-		if !e.null {
-			state = "is an empty list"
-		}
 		r.Findings = append(r.Findings, Finding{
-			Severity: severity, Path: e.path, Empty: true, Message: state + ", which can allow more than you intend; give it a value, or remove the field",
+			Severity: severity, Path: path, Empty: true, Message: state + ", which can allow more than you intend; give it a value, or remove the field",
 		})
 	}
 }
 
 // droppedNulls returns the nulls that client-side apply has dropped from a stored object, and that no later edit
 // has given a value. Only kubectl's annotation still has them.
-func (r *decoding) droppedNulls(annotations map[string]string) []emptyField {
+func (r *decoding) droppedNulls(annotations map[string]string) []string {
 	var applied map[string]any
 	if r.kind.restrictingFields() == nil || json.Unmarshal([]byte(annotations[corev1.LastAppliedConfigAnnotation]), &applied) != nil {
 		return nil
 	}
-	return slices.DeleteFunc(r.kind.emptyFields(applied["spec"]), func(e emptyField) bool {
-		_, set := valueAt(r.doc.content, steps(e.path))
-		return set || !e.null
+	return slices.DeleteFunc(r.kind.emptyFields(applied["spec"]), func(path string) bool {
+		_, set := valueAt(r.doc.content, steps(path))
+		return set
 	})
 }

@@ -70,7 +70,7 @@ func reading() []Code {
 			Fix:     "Retype the value. If the character is intended, write it as an escape sequence in a double-quoted string.",
 		},
 		{
-			ID: EmptyField, Severity: Error, Title: "a field that restricts access is null or empty",
+			ID: EmptyField, Severity: Error, Title: "a field that restricts access has no value",
 			Meaning: "Kubernetes treats the field as absent, so the object can allow more than intended. The usual cause is a template with an unset value. Standalone mode rejects the object. A cluster may accept it without the restriction.",
 			Fix:     "Give the field a value. If the restriction is not wanted, remove the field.",
 		},
