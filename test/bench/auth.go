@@ -23,8 +23,18 @@ spec:
   %[2]s
 `
 
+// hourlyLimit is counted by the proxy, but never reached.
+const hourlyLimit = `---
+apiVersion: config.aether.io/v1
+kind: TrafficPolicy
+metadata: {name: r%[1]d}
+spec:
+  targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: r%[1]d}]
+  rateLimits: [{requests: 100000, unit: Hour}]
+`
+
 // The routes of the benchmark. Route 0 is open.
-const passwordRoute, sessionRoute, tokenRoute = 2, 3, 4
+const passwordRoute, sessionRoute, tokenRoute, limitRoute = 2, 3, 4, 5
 
 // authCost compares the CPU time of Envoy, the proxy and the controller for a request with valid credentials to
 // that for a request without any on an open route.
@@ -48,14 +58,14 @@ func authCost(ctx context.Context, o options) error {
 	if setup.extra, err = authManifests(issuer.URL, provider.Port); err != nil {
 		return err
 	}
-	cases := []*comparison{{name: "password", host: host(0)}, {name: "session", host: host(0)}, {name: "token", host: host(0)}}
+	cases := []*comparison{{name: "password", host: host(0)}, {name: "session", host: host(0)}, {name: "token", host: host(0)}, {name: "hourly limit", host: host(0)}}
 	for range o.rounds {
 		if err := setup.run(ctx, func(g runningGateway) error { return authRound(ctx, g, issuer, cases) }); err != nil {
 			return err
 		}
 	}
 	fmt.Printf("auth: CPU time of all processes per request in µs, %d rounds of %d requests, tokens of %d bytes\n", o.rounds, slicesPerRound*requestsPerSlice, len(issuer.Token()))
-	fmt.Printf("  %-12s %9s %9s %11s  %s\n", "credential", "open", "protected", "ratio", "ratio in each round")
+	fmt.Printf("  %-12s %9s %9s %11s  %s\n", "check", "open", "protected", "ratio", "ratio in each round")
 	for _, c := range cases {
 		fmt.Printf("  %s\n", c.row(func(cost float64) string { return fmt.Sprintf("%.2f", cost) }))
 	}
@@ -66,14 +76,14 @@ func authManifests(issuer string, port int) (string, error) {
 	hash, err := bcrypt.GenerateFromPassword([]byte("example"), bcrypt.DefaultCost)
 	provider := fmt.Sprintf("issuer: %q, backendRef: {name: s%d, port: 80}", issuer, services)
 	const claims = "requiredClaims: [{claim: sub, values: [user]}], claimHeaders: [{claim: sub, header: X-User}]"
-	return fmt.Sprintf(service, services, services, services, port) +
+	return fmt.Sprintf(service, services, services, services, port) + fmt.Sprintf(hourlyLimit, limitRoute) +
 		fmt.Sprintf("---\n{apiVersion: v1, kind: Secret, metadata: {name: auth}, stringData: {auth: 'user:%s', client-secret: %s}}\n", hash, authserver.ClientSecret) +
 		fmt.Sprintf(authPolicy, passwordRoute, "basic: {secretRef: {name: auth}, userHeader: X-User}") +
 		fmt.Sprintf(authPolicy, sessionRoute, "oidc: {"+provider+", clientID: shop, secretRef: {name: auth}, redirectScheme: https, "+claims+"}") +
 		fmt.Sprintf(authPolicy, tokenRoute, "jwt: {providers: [{"+provider+"}], "+claims+"}"), err
 }
 
-// authRound adds one round to the cases for a password, a session and a token.
+// authRound adds one round to the cases for a password, a session, a token and a rate limit.
 func authRound(ctx context.Context, g runningGateway, issuer *authserver.Issuer, cases []*comparison) error {
 	open := g.runningProxy
 	for _, name := range []string{"proxy", "controller"} {
@@ -107,5 +117,7 @@ func authRound(ctx context.Context, g runningGateway, issuer *authserver.Issuer,
 			return err
 		}
 	}
-	return nil
+	limited := open
+	limited.template = as(limitRoute)
+	return cases[len(cases)-1].addRound(ctx, open, limited)
 }

@@ -57,7 +57,7 @@ func main() {
   routes      propagation of a new route on Kubernetes, with the mesh enabled and policies present
   edits       the API server's share of that propagation, and responses while a route is edited (routes runs this with -cluster)
   policy      CPU time per request of a route without a policy, next to routes with policies
-  auth        CPU time per request with a password, a session or a token, next to an open route
+  auth        CPU time per request with a password, a session, a token or an hourly limit, next to an open route
   burst       status writes when many routes are created at once
   rest        the controller's CPU and memory use with many routes
   meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
