@@ -125,6 +125,9 @@ nav:
           - reference/authpolicy.md
           - reference/oidc.md
           - reference/trafficpolicy.md
+          - reference/responses.md
+          - reference/policy-precedence.md
+          - reference/empty-fields.md
           - reference/accesspolicy.md
           - reference/gatewayparameters.md
           - reference/meshconfig.md
