@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -27,6 +28,8 @@ func (k kind) restrictingFields() []string {
 		return []string{"spec.tls.frontend", "spec.allowedListeners.namespaces.selector", routeSelector}
 	case k.Kind == object.ListenerSet:
 		return []string{routeSelector}
+	case k.Kind == configv1.KindTrafficPolicy:
+		return []string{"spec.binding", "spec.backendTLS", "spec.directResponse"}
 	case k.Kind == object.ReferenceGrant:
 		return []string{"spec.to.name"}
 	case k.Kind == object.GatewayParameters:
@@ -45,7 +48,7 @@ func (k kind) mayBeNull(field string) bool {
 	switch name {
 	case "public", "realm", "scopes", "redirectPath", "logoutPath", "clientAuthentication", "forwardAccessToken", "timeoutMilliseconds",
 		"endSessionEndpoint", "postLogoutURL", "cookieDomain", "preserveAuthorization", "allowPreflights", "allowAny2xx", "signInURL", "listFormat",
-		"selector", "values", "group", "kind":
+		"body", "contentType", "selector", "values", "group", "kind":
 		return true
 	}
 	return k.Kind == object.AccessPolicy && field == "spec.allow" // the policy then allows nothing

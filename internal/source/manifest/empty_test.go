@@ -28,6 +28,7 @@ func TestEmptyFieldsThatWidenAccessAreRejected(t *testing.T) {
 		"an empty string":       {"AccessPolicy", `podSelector: {}, allow: [{from: [{namespace: a, serviceAccount: ""}]}]`, "spec.allow[0].from[0].serviceAccount"},
 		"ports":                 {"AccessPolicy", `podSelector: {}, allow: [{from: [{namespace: a}], ports: }]`, "spec.allow[0].ports"},
 		"a label":               {"AccessPolicy", `podSelector: {matchLabels: {group: }}`, "spec.podSelector.matchLabels.group"},
+		"a direct response":     {"TrafficPolicy", `directResponse: `, "spec.directResponse"},
 		"a granted name":        {"ReferenceGrant", `from: [{group: "", kind: A, namespace: a}], to: [{group: "", kind: Secret, name: }]`, "spec.to[0].name"},
 		"source ranges":         {"GatewayParameters", `service: {loadBalancerSourceRanges: }`, "spec.service.loadBalancerSourceRanges"},
 		"client certificates":   {"Gateway", `gatewayClassName: a, listeners: [{name: a, port: 80, protocol: HTTP}], tls: {frontend: {default: {validation: }}}`, "spec.tls.frontend.default.validation"},

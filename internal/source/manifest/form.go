@@ -55,7 +55,7 @@ var rulePattern = regexp.MustCompile(`^(.*?) ?must .* valid characters \(matchin
 
 func explainRule(detail string) string {
 	m := rulePattern.FindStringSubmatch(detail)
-	if m == nil || describePattern(m[2]) == "" {
+	if len(m) == 0 || describePattern(m[2]) == "" {
 		return ""
 	}
 	return cmp.Or(m[1], "value") + " must be " + describePattern(m[2])
@@ -155,7 +155,7 @@ func suggestMatch(pattern, text string) string {
 	if !strings.Contains(text, "://") {
 		candidates = append(candidates, "/"+text, "https://"+text)
 	}
-	if m := urlPattern.FindStringSubmatch(lower); m != nil && strings.Contains(m[2], ".") {
+	if m := urlPattern.FindStringSubmatch(lower); len(m) > 0 && strings.Contains(m[2], ".") {
 		candidates = append(candidates, m[1], m[2])
 	}
 	for _, c := range candidates {
