@@ -65,7 +65,8 @@ func (e External) filter() *extauthzv3.ExtAuthz {
 		PathPrefix:   strings.TrimRight(e.PathPrefix, "/"),
 		// Forward authentication servers read the original request from these headers.
 		AuthorizationRequest: &extauthzv3.AuthorizationRequest{HeadersToAdd: []*corev3.HeaderValue{
-			{Key: "x-forwarded-method", Value: "%REQ(:METHOD)%"}, {Key: "x-forwarded-uri", Value: "%REQ(:PATH)%"},
+			{Key: "x-forwarded-method", Value: "%REQ(:METHOD)%"},
+			{Key: "x-forwarded-uri", Value: "%REQ(:PATH)%"},
 			{Key: "x-original-method", Value: "%REQ(:METHOD)%"},
 			{Key: "x-original-url", Value: "%REQ(X-FORWARDED-PROTO)%://%REQ(:AUTHORITY)%%REQ(:PATH)%"},
 		}},

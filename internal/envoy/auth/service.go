@@ -23,8 +23,8 @@ const (
 	// CheckKey is the key of the gRPC metadata with which Envoy names the resource of a [Check].
 	CheckKey = "aether-check"
 
-	// authenticationTimeout covers three calls to a provider in a row: for metadata, tokens and keys.
-	authenticationTimeout = 30 * time.Second
+	// authenticationTimeout covers four calls to a provider in a row: for metadata, keys, tokens and claims.
+	authenticationTimeout = 35 * time.Second
 )
 
 // Check tells the auth service what to check. It has either an Authentication or External.

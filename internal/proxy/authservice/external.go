@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -35,7 +36,7 @@ func (e external) check(ctx context.Context, r *request) answer {
 }
 
 func (e external) ask(ctx context.Context, r *request) (answer, error) {
-	target := cmp.Or(e.URL, "http://"+r.Authority+cmp.Or(e.Path, strings.TrimRight(e.PathPrefix, "/")+r.URI))
+	target := cmp.Or(e.URL, "http://"+r.Authority+cmp.Or(e.Path, strings.TrimRight(e.PathPrefix, "/")+escapeStrayPercents(r.URI)))
 	req, err := http.NewRequestWithContext(ctx, cmp.Or(e.Method, r.Method), target, http.NoBody)
 	if err != nil {
 		return answer{}, err
@@ -65,6 +66,18 @@ func (e external) ask(ctx context.Context, r *request) (answer, error) {
 	body, err := io.ReadAll(resp.Body)
 	maps.DeleteFunc(resp.Header, func(name string, _ []string) bool { return endsHere(name) })
 	return answer{status: resp.StatusCode, header: resp.Header, body: string(body)}, err
+}
+
+var percent = regexp.MustCompile(`%([[:xdigit:]]{2})?`)
+
+// escapeStrayPercents makes a path such as /100% valid, which Envoy accepts and Go does not.
+func escapeStrayPercents(uri string) string {
+	return percent.ReplaceAllStringFunc(uri, func(match string) string {
+		if match == "%" {
+			return "%25"
+		}
+		return match
+	})
 }
 
 // headers returns the headers of a check. It overwrites all that describe the request, so that a client cannot

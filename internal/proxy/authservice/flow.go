@@ -76,7 +76,11 @@ func (v visit) finish(ctx context.Context, params url.Values) answer {
 	}
 	fresh, err := v.redeem(ctx, params.Get("code"), flow)
 	if err == nil {
-		err = v.jar.Save(fresh)
+		// A user who lacks a claim gets a session too, in order to log out and use another account.
+		if back.err = v.completeClaims(ctx, fresh); errors.Is(back.err, errUnavailable) {
+			return providerFailed(back.err)
+		}
+		err = v.jar.Save(fresh.Session)
 	}
 	switch {
 	case err == nil, exists && v.current(s):
@@ -92,6 +96,9 @@ func beganWith(s session.Session, flow session.Flow) bool {
 	return err == nil && c.text("nonce") == flow.Nonce
 }
 
+// maxLogoutHint limits the ID token in a logout's URL, because many servers refuse a request line above 8 KiB.
+const maxLogoutHint = 7500
+
 // logOut ends the session, also at the provider (OpenID Connect RP-Initiated Logout 1.0).
 func (v visit) logOut(ctx context.Context) answer {
 	s, _ := v.jar.Session()
@@ -103,6 +110,9 @@ func (v visit) logOut(ctx context.Context) answer {
 	endpoint, after := cmp.Or(v.EndSessionEndpoint, metadata.EndSession), cmp.Or(v.PostLogoutURL, v.absolute("/"))
 	if endpoint == "" {
 		return redirect(http.StatusFound, after)
+	}
+	if len(s.IDToken) > maxLogoutHint { // the provider then asks the user to confirm
+		s.IDToken = ""
 	}
 	return toProvider("end_session_endpoint", endpoint, map[string]string{"client_id": v.ClientID, "id_token_hint": s.IDToken, "post_logout_redirect_uri": after})
 }

@@ -28,6 +28,9 @@ var (
 
 // requestTokens makes one call to the token endpoint.
 func (l *login) requestTokens(ctx context.Context, call func(context.Context, *oauth2.Config) (*oauth2.Token, error)) (*oauth2.Token, error) {
+	if err := l.keys.Load(ctx); err != nil { // before the call spends a code or a refresh token
+		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
+	}
 	endpoint := l.TokenEndpoint
 	if endpoint.URL == "" {
 		metadata, err := l.client.Metadata(ctx, l.Provider)
@@ -58,7 +61,7 @@ func classify(err error) error {
 		return fmt.Errorf("%w: %w", errUnavailable, err)
 	}
 	switch status := failure.Response.StatusCode; {
-	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout:
+	case temporary(status), failure.ErrorCode == "" && status != http.StatusBadRequest && status != http.StatusUnauthorized: // as from a load balancer
 		return fmt.Errorf("%w: the token endpoint responded with status %d", errUnavailable, status)
 	case failure.ErrorCode == "invalid_client", failure.ErrorCode == "unauthorized_client":
 		return fmt.Errorf("the token endpoint returned %s; check clientID, the client secret and clientAuthentication", failure.ErrorCode)
@@ -67,29 +70,44 @@ func classify(err error) error {
 	}
 }
 
-// redeem exchanges an authorization code for a session (OpenID Connect Core 1.0, 3.1.3).
-func (v visit) redeem(ctx context.Context, code string, flow session.Flow) (session.Session, error) {
+func temporary(status int) bool {
+	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
+}
+
+// grant is a verified response of the token endpoint.
+type grant struct {
+	session.Session
+	claims      claims // of the ID token, if there is one
+	accessToken string // even if the session omits it
+}
+
+// redeem exchanges an authorization code (OpenID Connect Core 1.0, 3.1.3).
+func (v visit) redeem(ctx context.Context, code string, flow session.Flow) (*grant, error) {
 	tokens, err := v.requestTokens(ctx, func(ctx context.Context, c *oauth2.Config) (*oauth2.Token, error) {
 		c.RedirectURL = v.absolute(v.RedirectPath)
 		return c.Exchange(ctx, code, oauth2.VerifierOption(flow.Verifier))
 	})
 	if err != nil {
-		return session.Session{}, err
+		return nil, err
 	}
-	s, c, err := v.newSession(ctx, tokens)
+	g, err := v.verify(ctx, tokens)
 	switch {
 	case err != nil:
-		return session.Session{}, err
-	case s.IDToken == "":
-		return session.Session{}, errors.New("the provider issued no ID token")
-	case c.text("nonce") != flow.Nonce:
-		return session.Session{}, errors.New("the ID token lacks the nonce of this login")
+		return nil, err
+	case g.IDToken == "":
+		return nil, errors.New("the provider issued no ID token")
+	case g.claims.text("nonce") != flow.Nonce:
+		return nil, errors.New("the ID token lacks the nonce of this login")
 	}
-	return s, nil
+	return g, nil
 }
 
 // refresh exchanges a session for its successor (OpenID Connect Core 1.0, 12).
 func (l *login) refresh(ctx context.Context, old session.Session) (session.Session, error) {
+	before, err := readClaims(old.IDToken)
+	if err != nil {
+		return session.Session{}, err
+	}
 	tokens, err := l.requestTokens(ctx, func(ctx context.Context, c *oauth2.Config) (*oauth2.Token, error) {
 		return c.TokenSource(ctx, &oauth2.Token{RefreshToken: old.RefreshToken}).Token() // keeps the refresh token if there is no new one
 	})
@@ -99,40 +117,44 @@ func (l *login) refresh(ctx context.Context, old session.Session) (session.Sessi
 	if tokens.Extra("id_token") == old.IDToken { // some providers repeat it, even if it has expired
 		tokens = tokens.WithExtra(nil)
 	}
-	s, c, err := l.newSession(ctx, tokens)
-	if err != nil {
+	g, err := l.verify(ctx, tokens)
+	switch {
+	case err != nil:
 		return session.Session{}, err
-	}
-	if s.IDToken == "" {
-		s.IDToken = old.IDToken
-	} else if before, err := readClaims(old.IDToken); err != nil || before.text("sub") != c.text("sub") {
+	case g.IDToken == "":
+		g.IDToken, g.claims = old.IDToken, before
+	case g.claims.text("sub") != before.text("sub"):
 		return session.Session{}, errors.New("the refreshed ID token has another subject")
 	}
-	return s, nil
+	// The old refresh token may be spent, so the new one must be kept in any case.
+	if g.UserInfo, err = l.userInfo(ctx, g.claims, g.accessToken); errors.Is(err, errUnavailable) {
+		g.UserInfo = old.UserInfo
+	}
+	return g.Session, nil
 }
 
-// newSession verifies a token response. If that has an ID token, newSession returns its claims too.
-func (l *login) newSession(ctx context.Context, tokens *oauth2.Token) (s session.Session, c claims, err error) {
+func (l *login) verify(ctx context.Context, tokens *oauth2.Token) (*grant, error) {
 	if strings.ContainsFunc(tokens.AccessToken, func(r rune) bool { return r < ' ' || r > '~' }) { // RFC 6749, A.12
-		return s, c, errors.New("the access token has invalid characters")
+		return nil, errors.New("the access token has invalid characters")
 	}
-	if s.RefreshToken = tokens.RefreshToken; l.needsAccessToken() {
-		s.AccessToken = tokens.AccessToken
+	g := &grant{Session: session.Session{RefreshToken: tokens.RefreshToken}, accessToken: tokens.AccessToken}
+	if l.needsAccessToken() {
+		g.AccessToken = tokens.AccessToken
 	}
 	lifetime := defaultLifetime
 	if !tokens.Expiry.IsZero() {
 		lifetime = time.Until(tokens.Expiry)
 	}
-	if s.IDToken, _ = tokens.Extra("id_token").(string); s.IDToken != "" {
-		id, err := l.verifier.Verify(ctx, s.IDToken)
+	if g.IDToken, _ = tokens.Extra("id_token").(string); g.IDToken != "" {
+		id, err := l.verifier.Verify(ctx, g.IDToken)
 		if err == nil {
-			c, err = readClaims(s.IDToken)
+			g.claims, err = readClaims(g.IDToken)
 		}
-		switch party := c.text("azp"); {
+		switch party := g.claims.text("azp"); {
 		case err != nil:
-			return s, c, fmt.Errorf("verify the ID token: %w", err)
+			return nil, fmt.Errorf("verify the ID token: %w", err)
 		case id.Subject == "", party != "" && party != l.ClientID:
-			return s, c, errors.New("the ID token has no subject, or was issued to another client")
+			return nil, errors.New("the ID token has no subject, or was issued to another client")
 		}
 		left := time.Until(id.Expiry)
 		if left <= 0 { // the clocks differ, and a session that has already expired would start a loop
@@ -140,6 +162,6 @@ func (l *login) newSession(ctx context.Context, tokens *oauth2.Token) (s session
 		}
 		lifetime = min(lifetime, left)
 	}
-	s.Expiry = time.Now().Add(lifetime - min(lifetime/10, maxMargin))
-	return s, c, nil
+	g.Expiry = time.Now().Add(lifetime - min(lifetime/10, maxMargin))
+	return g, nil
 }

@@ -21,6 +21,7 @@ type login struct {
 	rules     claimRules
 	bearer    *bearer // nil unless a token can replace a session
 	client    *provider.Client
+	keys      *provider.Keys
 	verifier  *oidc.IDTokenVerifier
 	codec     *session.Codec
 	refreshes *refreshes
@@ -28,11 +29,11 @@ type login struct {
 
 func (s *Service) newLogin(spec auth.Check, tokens *bearer) (*login, error) {
 	l := &login{Login: spec.Login, rules: claimRules{spec.Login.Claims, spec.PublishClaims}, bearer: tokens, client: s.client, refreshes: s.refreshes}
-	keys, err := s.client.Keys(l.Provider)
-	if err != nil {
+	var err error
+	if l.keys, err = s.client.Keys(l.Provider); err != nil {
 		return nil, err
 	}
-	l.verifier = oidc.NewVerifier(l.Issuer, keys, &oidc.Config{
+	l.verifier = oidc.NewVerifier(l.Issuer, l.keys, &oidc.Config{
 		ClientID: l.ClientID, SupportedSigningAlgs: provider.Algorithms[string](), Now: func() time.Time { return time.Now().Add(-clockSkew) },
 	})
 	l.codec, err = session.NewCodec(l.Login)
@@ -97,7 +98,7 @@ func (l *login) current(s session.Session) bool {
 
 // admit decides about a request with a current session. The policy's claims may have changed since the login.
 func (v visit) admit(s session.Session) answer {
-	c, err := readClaims(s.IDToken)
+	c, err := sessionClaims(s)
 	if err != nil {
 		return loginFailed(err)
 	}

@@ -69,7 +69,7 @@ type outcome struct {
 }
 
 func (o outcome) size() int64 {
-	return int64(outcomeOverhead + len(o.session.IDToken) + len(o.session.AccessToken) + len(o.session.RefreshToken))
+	return int64(outcomeOverhead + len(o.session.IDToken) + len(o.session.AccessToken) + len(o.session.RefreshToken) + len(o.session.UserInfo))
 }
 
 func newRefreshes() *refreshes {

@@ -87,7 +87,7 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 			a.respond(302, preempted)
 		case e.NotFound:
 			preempted = "the path is another spelling of a protected path"
-			a.respond(404, "a backend could mistake the path for one that an AuthPolicy protects")
+			a.respond(404, "a backend could mistake the path for one that a policy protects")
 		case len(actions) == 0:
 			c.Reason = NoMatch
 			c.Field, c.Message = describeMismatch(e.Route, failed, received.Request)

@@ -110,10 +110,32 @@ func testSameResultsAsEnvoy(t *testing.T, r *rig) {
 	r.apply(t, service(t, "same", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, keys) })))
 	var tokens []string
 	for _, changed := range []claims{
-		{}, {"iss": "other"}, {"aud": "other"}, {"aud": []string{"other", "shop"}}, {"aud": "https://shop/"}, {"aud": []string{}},
-		{"exp": now - 3600}, {"exp": now + 3600}, {"exp": float64(now) + 3600.5}, {"exp": "never"}, {"exp": -1}, {"nbf": now + 3600}, {"nbf": now + 30},
-		{"scope": "read"}, {"scope": []string{"write"}}, {"scope": "writer"}, {"scope": true}, {"scope": 1},
-		{"v": "é <b>"}, {"v": ""}, {"v": 1234567890123}, {"v": 1.5}, {"v": false}, {"v": nil}, {"v": []string{"a", "b"}}, {"v": claims{"a": 1}},
+		{},
+		{"iss": "other"},
+		{"aud": "other"},
+		{"aud": []string{"other", "shop"}},
+		{"aud": "https://shop/"},
+		{"aud": []string{}},
+		{"exp": now - 3600},
+		{"exp": now + 3600},
+		{"exp": float64(now) + 3600.5},
+		{"exp": "never"},
+		{"exp": -1},
+		{"nbf": now + 3600},
+		{"nbf": now + 30},
+		{"scope": "read"},
+		{"scope": []string{"write"}},
+		{"scope": "writer"},
+		{"scope": true},
+		{"scope": 1},
+		{"v": "é <b>"},
+		{"v": ""},
+		{"v": 1234567890123},
+		{"v": 1.5},
+		{"v": false},
+		{"v": nil},
+		{"v": []string{"a", "b"}},
+		{"v": claims{"a": 1}},
 	} {
 		all := claims{"aud": "shop", "scope": "read write"}
 		maps.Copy(all, changed)

@@ -65,4 +65,10 @@ func TestForwardAuthentication(t *testing.T) {
 			}
 		})
 	}
+	r.apply(t, protected("forward", `external: {protocol: HTTP, backendRef: {name: check, port: 80}, method: GET}`))
+	req := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, page, http.NoBody))(t)
+	req.URL.Opaque, req.Header = "/100%", http.Header{"Authorization": {"418"}}
+	if got := r.do(t, req); got.status != http.StatusTeapot {
+		t.Errorf("a path with a stray %% gets %d, want the service's answer", got.status)
+	}
 }

@@ -84,6 +84,11 @@ func testRefreshDuringOutage(t *testing.T, r *rig) {
 	s := r.site(t, "outage", "")
 	s.expired(t, authserver.Behavior{Down: true})
 	s.direct().expect(t, 503, s.page, nil)
+	s.Set(authserver.Behavior{Failures: map[string]int{"/token": 404}})
+	s.direct().expect(t, 503, s.page, nil)
+	s.Set(authserver.Behavior{Failures: map[string]int{"/keys": 503}})
+	r.apply(t, protected("outage", discovered("outage", `keys: {remote: {url: "http://unknown.test/keys", backendRef: {name: outage, port: 80}}}`)))
+	s.direct().expect(t, 503, s.page, nil)
 	s.Set(authserver.Behavior{})
 	s.direct().expect(t, 200, s.page, nil)
 }

@@ -14,11 +14,13 @@ import (
 // The cases repeat their requests, because Envoy's cache decides about the second.
 func TestSessions(t *testing.T) {
 	runCases(t, map[string]func(*testing.T, *rig){
-		"the application's cookies":       testApplicationCookies,
-		"many groups":                     testManyGroups,
-		"the application's Authorization": testApplicationAuthorization,
-		"hosts":                           testSessionHosts,
-		"beside bearer tokens":            testLoginBesideTokens,
+		"the application's cookies":        testApplicationCookies,
+		"many groups":                      testManyGroups,
+		"the application's Authorization":  testApplicationAuthorization,
+		"claims from UserInfo":             testUserInfo,
+		"a password under a binding login": testPasswordUnderBindingLogin,
+		"hosts":                            testSessionHosts,
+		"beside bearer tokens":             testLoginBesideTokens,
 	})
 }
 
@@ -97,4 +99,38 @@ func testLoginBesideTokens(t *testing.T, r *rig) {
 	}
 	s.expect(t, 200, s.page, nil)
 	s.expect(t, 200, s.page, headers{"Authorization": invalid}).expectReceived(t, "authorization", "")
+}
+
+func testUserInfo(t *testing.T, r *rig) {
+	s := r.site(t, "info", `forwardTokenCookies: false, requiredClaims: [{claim: groups, values: [ops]}], claimHeaders: [{claim: email, header: X-Email}]`)
+	info := claims{"groups": []string{"ops"}, "email": "user@info.test"}
+	for name, c := range map[string]struct {
+		authserver.Behavior
+		want  int
+		email string
+	}{
+		"only there":                {authserver.Behavior{UserInfo: info}, 200, "user@info.test"},
+		"the ID token wins":         {authserver.Behavior{UserInfo: info, Claims: claims{"groups": "sales"}}, 403, ""},
+		"another subject":           {authserver.Behavior{UserInfo: claims{"groups": "ops", "sub": "other"}}, 403, ""},
+		"down":                      {authserver.Behavior{Failures: map[string]int{"/userinfo": 503}}, 503, ""},
+		"down, but it is not vital": {authserver.Behavior{Failures: map[string]int{"/userinfo": 503}, Claims: claims{"groups": "ops"}}, 200, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s.Set(c.Behavior)
+			s.through(r).expect(t, c.want, s.page, nil).expectReceived(t, "x-email", c.email)
+		})
+	}
+	s.expired(t, authserver.Behavior{UserInfo: info}) // a refresh asks again
+	s.direct().expect(t, 200, s.page, nil)
+}
+
+func testPasswordUnderBindingLogin(t *testing.T, r *rig) {
+	s := r.site(t, "stacked", "")
+	r.apply(t, protected("stacked", "binding: true, "+discovered("stacked", "")), secret("second", "auth", "ann:"+bcryptHash),
+		attachedPolicy("AuthPolicy", "second", "HTTPRoute/stacked", "basic: {secretRef: {name: second}}"))
+	for range 2 {
+		s.through(r).direct().expect(t, 302, s.page, basic("ann:example"))
+		s.expect(t, 401, s.page, nil)
+		s.expect(t, 200, s.page, basic("ann:example"))
+	}
 }

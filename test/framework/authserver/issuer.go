@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -24,6 +25,8 @@ type Behavior struct {
 	Claims    Claims            // added to each token, or replacing its own
 	Metadata  map[string]string // replaces members of the discovery document
 	Lifetime  time.Duration     // of access tokens; 0 means an hour
+	UserInfo  Claims            // added to the response of /userinfo
+	Failures  map[string]int    // statuses by path
 	NoIDToken bool
 	Down      bool // every response is 503
 }
@@ -40,7 +43,7 @@ type Issuer struct {
 	calls    map[string]int        // by path
 }
 
-// NewIssuer returns a provider whose endpoints are /authorize, /token, /keys and /logout of a URL without a path.
+// NewIssuer returns a provider whose endpoints are /authorize, /token, /keys, /userinfo and /logout of a URL without a path.
 func NewIssuer(at string) *Issuer {
 	i := &Issuer{URL: at, grants: map[string]url.Values{}, calls: map[string]int{}}
 	i.Rotate()
@@ -90,17 +93,28 @@ func (i *Issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
+	if status := i.behavior.Failures[r.URL.Path]; status != 0 {
+		w.WriteHeader(status)
+		return
+	}
 	w.Header().Set("Content-Type", "application/json")
 	switch query := r.URL.Query(); r.URL.Path {
 	case "/.well-known/openid-configuration":
 		document := map[string]string{
 			"issuer": i.URL, "authorization_endpoint": i.URL + "/authorize", "token_endpoint": i.URL + "/token",
-			"jwks_uri": i.URL + "/keys", "end_session_endpoint": i.URL + "/logout",
+			"jwks_uri": i.URL + "/keys", "end_session_endpoint": i.URL + "/logout", "userinfo_endpoint": i.URL + "/userinfo",
 		}
 		maps.Copy(document, i.behavior.Metadata)
 		_ = json.NewEncoder(w).Encode(document)
 	case "/keys":
 		_ = json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{i.key.Public()}})
+	case "/userinfo":
+		if !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ey") {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		claims := Claims{"sub": "user"}
+		maps.Copy(claims, i.behavior.UserInfo)
+		_ = json.NewEncoder(w).Encode(claims)
 	case "/authorize":
 		code := rand.Text()
 		i.grants[code] = query

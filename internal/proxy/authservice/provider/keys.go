@@ -45,6 +45,18 @@ func (c *Client) Keys(p auth.Provider) (keys *Keys, err error) {
 	return keys, err
 }
 
+// Load returns an error unless the keys are known or can be fetched.
+func (k *Keys) Load(ctx context.Context) error {
+	if k.local != nil {
+		return nil
+	}
+	remote, err := k.remote(ctx)
+	if err == nil {
+		_, err = remote.get(ctx, nil)
+	}
+	return err
+}
+
 // VerifySignature returns the payload of a token. If no known key fits, it fetches the keys again (OpenID
 // Connect Core 1.0, 10.1.1).
 func (k *Keys) VerifySignature(ctx context.Context, token string) ([]byte, error) {

@@ -20,6 +20,7 @@ type Metadata struct {
 	Authorization string `json:"authorization_endpoint"`
 	Token         string `json:"token_endpoint"`
 	Keys          string `json:"jwks_uri"`
+	UserInfo      string `json:"userinfo_endpoint"`
 	EndSession    string `json:"end_session_endpoint"`
 }
 
@@ -44,7 +45,7 @@ func (c *Client) Metadata(ctx context.Context, p auth.Provider) (*Metadata, erro
 			return nil, fmt.Errorf("read %s: %w", from.URL, err)
 		case m.Issuer != from.issuer:
 			return nil, fmt.Errorf("%s has the issuer %.300q, but the policy has %q", from.URL, m.Issuer, from.issuer)
-		case len(m.Authorization)+len(m.Token)+len(m.Keys)+len(m.EndSession) > maxURLs:
+		case len(m.Authorization)+len(m.Token)+len(m.Keys)+len(m.UserInfo)+len(m.EndSession) > maxURLs:
 			return nil, fmt.Errorf("the URLs in %s are longer than %d bytes", from.URL, maxURLs)
 		}
 		return &m, nil

@@ -17,12 +17,13 @@ const maxDecoded = 128 << 10
 
 // stored is a session in a cookie, before compression. Proxies of different versions exchange it.
 type stored struct {
-	Expiry int64       `json:"e"` // Unix milliseconds
-	Tokens [3][]string `json:"t"` // ID, access and refresh token; see split
+	Expiry   int64       `json:"e"` // Unix milliseconds
+	Tokens   [3][]string `json:"t"` // ID, access and refresh token; see split
+	UserInfo string      `json:"u,omitempty"`
 }
 
 func encode(s Session) ([]byte, error) {
-	text, err := json.Marshal(stored{s.Expiry.UnixMilli(), [3][]string{split(s.IDToken), split(s.AccessToken), split(s.RefreshToken)}})
+	text, err := json.Marshal(stored{s.Expiry.UnixMilli(), [3][]string{split(s.IDToken), split(s.AccessToken), split(s.RefreshToken)}, s.UserInfo})
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +43,7 @@ func encode(s Session) ([]byte, error) {
 func decode(data []byte) (Session, error) {
 	var s stored
 	err := json.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(data)), maxDecoded)).Decode(&s)
-	return Session{Expiry: time.UnixMilli(s.Expiry), IDToken: join(s.Tokens[0]), AccessToken: join(s.Tokens[1]), RefreshToken: join(s.Tokens[2])}, err
+	return Session{Expiry: time.UnixMilli(s.Expiry), IDToken: join(s.Tokens[0]), AccessToken: join(s.Tokens[1]), RefreshToken: join(s.Tokens[2]), UserInfo: s.UserInfo}, err
 }
 
 // split returns the three parts of a JWT with its claims decoded, or any other token whole. The claims then

@@ -29,6 +29,7 @@ const (
 type Session struct {
 	Expiry                             time.Time // when the session needs a refresh
 	IDToken, AccessToken, RefreshToken string
+	UserInfo                           string // further claims as a JSON object, or ""
 }
 
 func (j *Jar) chunkName(index int) string {

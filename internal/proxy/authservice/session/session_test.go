@@ -57,7 +57,7 @@ func FuzzJar(f *testing.F) {
 		if forged.Clear(); strings.ContainsAny(strings.Join(forged.Changes(), ""), "\r\n") {
 			t.Errorf("the cookies have line breaks: %q", forged.Changes())
 		}
-		jar, want := newJar(t, "a"), Session{time.UnixMilli(time.Now().UnixMilli()), text, text + "1", text + "2"}
+		jar, want := newJar(t, "a"), Session{time.UnixMilli(time.Now().UnixMilli()), text, text + "1", text + "2", text + "3"}
 		if utf8.ValidString(text) && jar.Save(want) == nil {
 			if got, _ := newJar(t, "a", jar.Changes()...).Session(); got != want {
 				t.Errorf("saved %+v, and read %+v", want, got)

@@ -49,6 +49,9 @@ func (c *compiler) login(spec *configv1.OIDCAuth) *auth.Login {
 			HideTokens: !ptr.Deref(spec.ForwardTokenCookies, true), PreserveAuthorization: spec.PreserveAuthorization, AllowPreflights: spec.AllowPreflights,
 		},
 	}
+	if c.policy.Spec.Binding && !spec.ForwardAccessToken && c.policy.Spec.JWT == nil { // the next policy may need the header
+		out.PreserveAuthorization = true
+	}
 	if !slices.Contains(out.Scopes, openIDScope) {
 		out.Scopes = slices.Insert(out.Scopes, 0, openIDScope)
 	}

@@ -1,0 +1,103 @@
+package authservice
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"aether.io/aether/internal/proxy/authservice/provider"
+	"aether.io/aether/internal/proxy/authservice/session"
+)
+
+// sessionClaims returns the claims of a session's ID token, together with those from the UserInfo endpoint.
+func sessionClaims(s session.Session) (claims, error) {
+	c, err := readClaims(s.IDToken)
+	if err != nil || s.UserInfo == "" {
+		return c, err
+	}
+	var all structpb.Struct
+	if all.UnmarshalJSON([]byte(s.UserInfo)) != nil || len(all.GetFields()) == 0 {
+		return claims{}, errors.New("the claims from the UserInfo endpoint are malformed")
+	}
+	maps.Copy(all.GetFields(), c.GetFields())
+	return claims{&all}, nil
+}
+
+// absent returns the names of the top-level claims that the rules require or forward, and that c lacks.
+func (r claimRules) absent(c claims) (required, forwarded []string) {
+	for _, claim := range r.Required {
+		required = append(required, claim.Path[0])
+	}
+	for _, h := range r.Headers {
+		forwarded = append(forwarded, h.Path[0])
+	}
+	present := func(name string) bool { return c.at(name) != nil }
+	return slices.DeleteFunc(required, present), slices.DeleteFunc(forwarded, present)
+}
+
+// userInfo returns, as a JSON object, the claims that the policy uses and that only the provider's UserInfo endpoint
+// has (OpenID Connect Core 1.0, 5.3 and 5.4). It returns "" if there are none.
+func (l *login) userInfo(ctx context.Context, id claims, accessToken string) (string, error) {
+	wanted := slices.Concat(l.rules.absent(id))
+	metadata, err := l.client.Metadata(ctx, l.Provider)
+	if err != nil || len(wanted) == 0 || metadata.UserInfo == "" {
+		return "", err
+	}
+	all, err := l.requestUserInfo(ctx, metadata.UserInfo, accessToken)
+	if err != nil {
+		return "", fmt.Errorf("ask the UserInfo endpoint: %w", err)
+	}
+	var subject string
+	if json.Unmarshal(all["sub"], &subject) != nil || subject != id.text("sub") {
+		return "", errors.New("the UserInfo endpoint describes another subject")
+	}
+	if maps.DeleteFunc(all, func(name string, _ json.RawMessage) bool { return !slices.Contains(wanted, name) }); len(all) == 0 {
+		return "", nil
+	}
+	text, err := json.Marshal(all)
+	return string(text), err
+}
+
+func (l *login) requestUserInfo(ctx context.Context, url, accessToken string) (all map[string]json.RawMessage, err error) {
+	endpoint, err := provider.Locate(l.Provider, "userinfo_endpoint", url)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, provider.Timeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint.URL, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Authorization", "Bearer "+accessToken)
+	resp, err := l.client.HTTP(endpoint).Do(req)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
+	}
+	defer resp.Body.Close()
+	switch {
+	case temporary(resp.StatusCode):
+		return nil, fmt.Errorf("%w: status %d", errUnavailable, resp.StatusCode)
+	case resp.StatusCode != http.StatusOK, json.NewDecoder(resp.Body).Decode(&all) != nil:
+		return nil, fmt.Errorf("status %d without claims in JSON", resp.StatusCode)
+	}
+	return all, nil
+}
+
+// completeClaims adds the claims of the UserInfo endpoint to a new session. It returns an error if a claim that the
+// policy requires is still absent.
+func (l *login) completeClaims(ctx context.Context, g *grant) error {
+	var cause error
+	g.UserInfo, cause = l.userInfo(ctx, g.claims, g.accessToken)
+	c, err := sessionClaims(g.Session)
+	if required, _ := l.rules.absent(c); len(required) > 0 {
+		return errors.Join(fmt.Errorf("the provider did not send the required claims %q; check scopes", required), cause, err)
+	}
+	return nil
+}
