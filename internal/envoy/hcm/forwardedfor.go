@@ -18,7 +18,7 @@ const (
 	maxEntries = 20
 
 	// lastEntries matches the peer and the entries of maxProxies proxies, or fewer if one is not ASCII.
-	lastEntries = `[\t -+\--~]*(?:,[\t -+\--~]*){0,8}$`
+	lastEntries = `[\t\x20-\x2b\x2d-\x7e]*(?:,[\t\x20-\x2b\x2d-\x7e]*){0,8}$`
 
 	// lastPort matches every list, and captures all of it except the last port and the brackets before it. An IPv6
 	// address without brackets has a recognizable port only if that has five digits.

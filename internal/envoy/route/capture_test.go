@@ -37,7 +37,7 @@ func FuzzCaptureIgnoresTheQuery(f *testing.F) {
 			f.Add(pattern, path, "")
 		}
 	}
-	normal := regexp.MustCompile(`^/[!->@-\]_-~]* (\?[!-~]*)?$`)
+	normal := regexp.MustCompile(`^/[\x21-\x3e\x40-\x5d\x5f-\x7e]* (\?[\x21-\x7e]*)?$`)
 	f.Fuzz(func(t *testing.T, pattern, path, query string) {
 		for _, template := range []string{"$0", "/?path=$0"} {
 			c, err := NewCapture(CaptureConfig{Pattern: pattern, Template: template})

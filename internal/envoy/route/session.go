@@ -58,7 +58,7 @@ func (s Session) check() error {
 }
 
 // validCookiePath matches the Path attributes that a request can match (RFC 6265, sections 4.1.1 and 5.2.4).
-var validCookiePath = regexp.MustCompile(`^/[!-:<-~]*$`)
+var validCookiePath = regexp.MustCompile(`^/[\x21-\x3a\x3c-\x7e]*$`)
 
 // plainPath matches the paths that need no escaping in a cookie, and that have only one spelling.
 var plainPath = regexp.MustCompile(`^/[A-Za-z0-9._~/-]*$`)

@@ -37,8 +37,8 @@ type relation struct {
 	Other   key.Name
 }
 
-func (a relation) compare(b relation) int {
-	return cmp.Or(cmp.Compare(a.Outcome, b.Outcome), a.Other.Compare(b.Other))
+func (r relation) compare(o relation) int {
+	return cmp.Or(cmp.Compare(r.Outcome, o.Outcome), r.Other.Compare(o.Other))
 }
 
 // override is a relation on one route.

@@ -80,7 +80,7 @@ func presenting(serverName string, client *pair) *tls.Config {
 		certificate = client.TLS()
 	}
 	return &tls.Config{
-		ServerName: serverName, InsecureSkipVerify: true, //nolint:gosec // the certificates do not cover every server name
+		ServerName: serverName, InsecureSkipVerify: true,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate, nil },
 	}
 }

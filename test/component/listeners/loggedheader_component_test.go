@@ -11,7 +11,7 @@ import (
 )
 
 func TestLoggedHeadersOmitCredentials(t *testing.T) {
-	const token, redacted = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhbm4ifQ.c2ln", `"[redacted]"` //nolint:gosec // not a valid token
+	const token, redacted = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhbm4ifQ.c2ln", `"[redacted]"`
 	w := start(t, 80)
 	w.apply(class, parameters("Auto", ", accessLogs: {requestHeaders: [Note, Referer, Host]}"), gateway("", "  - {name: http, port: 80, protocol: HTTP}\n"),
 		"{apiVersion: config.aether.io/v1, kind: MeshConfig, metadata: {name: default, namespace: aether-system}, spec: {proxy: {accessLogsEnabled: true}}}")
