@@ -3,6 +3,7 @@ package route
 import (
 	"cmp"
 	"fmt"
+	"regexp/syntax"
 	"slices"
 	"strings"
 
@@ -54,6 +55,8 @@ func NewCapture(config CaptureConfig) (Capture, error) {
 	case c.Redirect == nil && strings.Contains(t, "#"):
 		return Capture{}, check.Invalid("path", "only a redirect can have a fragment")
 	case group && (c.Redirect != nil || t[1] == '0' || capturesSlash(re, int(t[1]-'0'))): // Envoy adds the slash to a redirect
+	case !strings.HasPrefix(t, "/") && c.Redirect != nil:
+		return Capture{}, check.Invalid("path", "must start with / or a group; for a URL, set scheme and hostname, and keep only its path here")
 	case !strings.HasPrefix(t, "/"):
 		return Capture{}, check.Invalid("path", "must start with /, or with a group that always does; for another host, use redirects with a hostname")
 	}
@@ -61,6 +64,36 @@ func NewCapture(config CaptureConfig) (Capture, error) {
 		return c, check.Within("URL", c.Redirect.check(PathMatch{}))
 	}
 	return c, nil
+}
+
+// KeepsPath reports whether the template only repeats the pattern's literals and groups in their order.
+func (c CaptureConfig) KeepsPath() bool {
+	re, err := syntax.Parse(c.Pattern, syntax.Perl)
+	if err != nil {
+		return false
+	}
+	parts := []*syntax.Regexp{re}
+	if re.Op == syntax.OpConcat {
+		parts = re.Sub
+	}
+	rest, _, _ := strings.Cut(c.Template, "?")
+	if rest == "$0" {
+		return true
+	}
+	for _, part := range parts {
+		text := string(part.Rune)
+		if part.Op == syntax.OpCapture {
+			text = fmt.Sprintf("$%d", part.Cap)
+		} else if part.Op != syntax.OpLiteral && part.Op != syntax.OpBeginText && part.Op != syntax.OpEndText {
+			return false
+		}
+		head := rest[:min(len(text), len(rest))]
+		if head != text && (part.Flags&syntax.FoldCase == 0 || !strings.EqualFold(head, text)) {
+			return false
+		}
+		rest = rest[len(head):]
+	}
+	return rest == ""
 }
 
 // encodeCaptures returns the Envoy routes that precede those of r. Each capture gets a copy of r with one more

@@ -29,6 +29,13 @@ func TestInvalidCaptures(t *testing.T) {
 	}
 }
 
+func TestRedirectPathWithURL(t *testing.T) {
+	_, err := NewCapture(CaptureConfig{Pattern: "/(.*)", Template: "https://example.com/$1", Redirect: &Redirect{Status: 302}})
+	if err == nil || !strings.Contains(err.Error(), "set scheme and hostname") {
+		t.Errorf("got error %v, want advice to set scheme and hostname", err)
+	}
+}
+
 // A route whose condition matches but whose substitution does not would forward the original path.
 func FuzzCaptureIgnoresTheQuery(f *testing.F) {
 	for _, pattern := range []string{`(?i)/api(/|$)(.*)`, `^/[^/]+$`, `/a|/api`, `.*\.php`, `(?i)/[a-z]+\W?`, `/api\b.*`} {

@@ -1,12 +1,14 @@
 package analyze
 
 import (
+	"fmt"
 	"slices"
 
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	envoyroute "aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/policy"
@@ -29,6 +31,13 @@ func (a *analysis) lintTrafficSettings(k object.Key, spec *trafficv1.TrafficPoli
 	}
 	if len(spec.Rewrites) > 0 && spec.DirectResponse != nil {
 		a.report(k, code.TrafficSettingUnused, "spec.rewrites", "no request is rewritten, because the policy has a directResponse")
+	}
+	for i, r := range spec.Redirects {
+		capture := envoyroute.CaptureConfig{Pattern: r.Pattern, Template: r.Path}
+		if ptr.Deref(r.Scheme, "") == "https" && r.Hostname == nil && capture.KeepsPath() {
+			a.report(k, code.SchemeRedirect, fmt.Sprintf("spec.redirects[%d]", i),
+				"the redirect to HTTPS runs after authentication, and loops on an HTTPS listener; use a RequestRedirect filter on the HTTP listener")
+		}
 	}
 }
 

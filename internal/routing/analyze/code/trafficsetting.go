@@ -6,6 +6,7 @@ import configv1 "aether.io/aether/api/config/v1"
 const (
 	UnverifiedTLS        ID = "AET3330"
 	TrafficSettingUnused ID = "AET3332"
+	SchemeRedirect       ID = "AET3333"
 )
 
 func trafficSettings() []Code {
@@ -25,6 +26,11 @@ func trafficSettings() []Code {
 			ID: TrafficSettingUnused, Severity: Warning, Title: "a setting of a TrafficPolicy applies to none of its targets",
 			Meaning: "The setting is for another kind of route, or another setting takes all its requests.",
 			Fix:     "Remove the setting, or move it to a policy with other targets.",
+		},
+		{
+			ID: SchemeRedirect, Severity: Warning, Title: "a TrafficPolicy redirects to HTTPS with the same host and path",
+			Meaning: "AuthPolicies apply before the redirect, so clients send their credentials over plain HTTP. On an HTTPS listener, the entry also matches the redirected request.",
+			Fix:     "Remove the entry. Attach a route with a RequestRedirect filter to the HTTP listener only.",
 		},
 	}
 }
