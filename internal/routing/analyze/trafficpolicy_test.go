@@ -39,3 +39,16 @@ func TestRedirectOfOnlyTheScheme(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionCookiePrefixes(t *testing.T) {
+	for cookie, want := range map[string]bool{
+		"name: __Host-x, path: /a":                      true,
+		"name: __host-x, domain: a.example":             true,
+		"name: __Host-x":                                false,
+		"name: __Secure-x, path: /a, domain: a.example": false,
+	} {
+		if got := trafficMessages(t, "", "sessionCookie: {"+cookie+"}"); strings.Contains(got, "browsers reject") != want {
+			t.Errorf("%s: got %q, want an error: %t", cookie, got, want)
+		}
+	}
+}

@@ -59,12 +59,49 @@ func (s Set) DefaultSession(m *Match, session *route.Session, backend func(clust
 	}
 	m.Session, m.Backends = new(*session), slices.Clone(m.Backends)
 	m.Session.Path = cmp.Or(session.Path, path)
-	rule := m.Name[:strings.LastIndexByte(m.Name, '/')]
-	m.Session.Name = cmp.Or(session.Name, defaultSessionName(rule+CookiePathSeparator+m.Session.Path))
+	m.Session.Name = cmp.Or(session.Name, defaultSessionName(m.ruleName()+CookiePathSeparator+m.Session.Path))
 	var refs references
 	for i := range m.Backends {
 		if k, populated := backend(m.Backends[i].Cluster); populated {
 			m.Backends[i].Pin = refs.pin(k)
 		}
 	}
+}
+
+func (m *Match) ruleName() string { return m.Name[:strings.LastIndexByte(m.Name, '/')] }
+
+// SeparateSessions renames the cookies from policies that rules with different backends would overwrite. applied
+// holds the set's matches with their policies. The first rule keeps the name, unless a sessionPersistence uses it.
+// The suffix comes from a rule's name, so that sessions survive a new backend.
+func (s Set) SeparateSessions(applied []Match) {
+	type cookie struct{ name, backends string }
+	names, taken := map[cookie]string{}, map[string]bool{}
+	for i := range s.Matches {
+		if m := &s.Matches[i]; m.Session != nil && !m.Session.Header {
+			names[cookie{m.Session.Name, m.backendSet()}], taken[m.Session.Name] = m.Session.Name, true
+		}
+	}
+	for i := range s.Matches {
+		m, session := &s.Matches[i], applied[i].Session
+		if session == nil || m.Session != nil {
+			continue
+		}
+		k := cookie{session.Name, m.backendSet()}
+		if !taken[k.name] {
+			names[k], taken[k.name] = k.name, true
+		} else if names[k] == "" {
+			names[k] = k.name + "-" + digest(m.ruleName())
+		}
+		session.Name = names[k]
+	}
+}
+
+// backendSet identifies the match's backends regardless of their order and weights.
+func (m *Match) backendSet() string {
+	clusters := make([]string, len(m.Backends))
+	for i := range m.Backends {
+		clusters[i] = m.Backends[i].Cluster
+	}
+	slices.Sort(clusters)
+	return strings.Join(clusters, " ")
 }

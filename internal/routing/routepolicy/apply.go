@@ -134,6 +134,7 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 		}
 		a.useClusters(m.Route)
 	}
+	set.SeparateSessions(a.Matches)
 	return a.Rules
 }
 

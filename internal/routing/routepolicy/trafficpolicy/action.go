@@ -46,6 +46,7 @@ func action(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) (a httprule.
 	}
 	if in := spec.SessionCookie; in != nil {
 		a.Session = session(in)
+		note("sessionCookie", applyCookiePrefix(a.Session))
 		sample := *a.Session
 		sample.Name = cmp.Or(sample.Name, "default")
 		note("sessionCookie", validate(route.Route{Session: &sample}))
@@ -78,6 +79,19 @@ func session(in *trafficv1.SessionCookie) *route.Session {
 		Name: string(ptr.Deref(in.Name, "")), Path: ptr.Deref(in.Path, ""), Domain: string(ptr.Deref(in.Domain, "")),
 		MaxAge: time.Duration(count(in.MaxAgeSeconds, 0)) * time.Second, SameSite: ptr.Deref(in.SameSite, ""), Secure: in.Secure,
 	}
+}
+
+// applyCookiePrefix sets the attributes that browsers require for the names __Secure-* and __Host-*.
+func applyCookiePrefix(s *route.Session) error {
+	switch name := strings.ToLower(s.Name); {
+	case strings.HasPrefix(name, "__secure-"):
+		s.Secure = true
+	case strings.HasPrefix(name, "__host-"):
+		if s.Secure, s.Path = true, cmp.Or(s.Path, "/"); s.Path != "/" || s.Domain != "" {
+			return fmt.Errorf("browsers reject the cookie %q with a domain, or with a path other than /; remove domain and path, or use the prefix __Secure-", s.Name)
+		}
+	}
+	return nil
 }
 
 func grpcWebCORS(in *trafficv1.GRPCWeb) *route.CORS {
