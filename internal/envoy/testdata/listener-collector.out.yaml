@@ -118,7 +118,7 @@ filter_chains:
                 string_value: '%GRPC_STATUS(SNAKE_STRING)%'
             - key: server.address
               value:
-                string_value: '%REQ(:AUTHORITY)%'
+                string_value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.host:PLAIN"},{"command":"REQ","param":":AUTHORITY"}]})%'
             - key: server.port
               value:
                 string_value: "80"
@@ -130,7 +130,7 @@ filter_chains:
                 string_value: '%DOWNSTREAM_TLS_VERSION%'
             - key: url.path
               value:
-                string_value: '%PATH(NQ:ORIG_OR_PATH)%'
+                string_value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
             - key: url.scheme
               value:
                 string_value: '%REQ(:SCHEME)%'
@@ -138,7 +138,8 @@ filter_chains:
               value:
                 string_value: '%REQ(USER-AGENT)%'
           body:
-            string_value: '%REQ(:METHOD)% %PATH(NQ:ORIG_OR_PATH)% %RESPONSE_CODE%'
+            string_value: '%REQ(:METHOD)% %COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%
+              %RESPONSE_CODE%'
           buffer_flush_interval: 1s
           buffer_size_bytes: 16384
           disable_builtin_labels: true
@@ -646,7 +647,7 @@ filter_chains:
         - tag: envoy.upstream_host
           value: '%UPSTREAM_HOST%'
         - tag: grpc.path
-          value: '%PATH(NQ:ORIG_OR_PATH)%'
+          value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
         - tag: http.request.body.size
           value: '%BYTES_RECEIVED%'
         - tag: http.request.method
@@ -656,7 +657,7 @@ filter_chains:
         - tag: http.response.status_code
           value: '%RESPONSE_CODE%'
         - tag: http.url
-          value: '%REQ(:SCHEME)%://%REQ(:AUTHORITY)%%PATH(NQ:ORIG_OR_PATH)%'
+          value: '%REQ(:SCHEME)%://%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.host:PLAIN"},{"command":"REQ","param":":AUTHORITY"}]})%%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
         - tag: network.peer.address
           value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
         - tag: network.protocol.name
@@ -667,7 +668,7 @@ filter_chains:
         - tag: rpc.response.status_code
           value: '%GRPC_STATUS(SNAKE_STRING)%'
         - tag: server.address
-          value: '%REQ(:AUTHORITY)%'
+          value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.host:PLAIN"},{"command":"REQ","param":":AUTHORITY"}]})%'
         - tag: server.port
           value: "80"
         - tag: tls.client.server_name
@@ -675,7 +676,7 @@ filter_chains:
         - tag: tls.protocol.version
           value: '%DOWNSTREAM_TLS_VERSION%'
         - tag: url.path
-          value: '%PATH(NQ:ORIG_OR_PATH)%'
+          value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
         - tag: url.scheme
           value: '%REQ(:SCHEME)%'
         - tag: user_agent.original
