@@ -65,6 +65,7 @@ func TestUpgradeFromTheLatestReleaseLosesNoRequest(t *testing.T) {
 	mesh.checkNewPodJoins()
 	stopDenied()
 	mesh.checkOldPodLeaves()
+	mesh.checkAuthService()
 	c.finish(allowed)
 	ended("check the result")
 }
