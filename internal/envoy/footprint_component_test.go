@@ -70,7 +70,6 @@ func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 		},
 		"a long header":           func(x *envoy.Route) { x.Request.Set = []route.Header{{Name: "x", Value: strings.Repeat("a", 4000)}} },
 		"origins with a wildcard": func(x *envoy.Route) { x.CORS = wild },
-		"a rewrite":               func(x *envoy.Route) { x.Rewrite.Host = "b.example" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)

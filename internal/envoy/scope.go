@@ -129,7 +129,6 @@ func (s Scope) filterConfig() (map[string]*anypb.Any, error) {
 	for _, v := range s.VirtualHosts {
 		for i := range v.Routes {
 			chains.Add(v.Routes[i].Chains, v.Host)
-			chains.Saves = chains.Saves || v.Routes[i].SavesOriginal()
 			for _, h := range v.Routes[i].Headers {
 				chains.Rerouted = chains.Rerouted || hcm.ChangedBySampling(h.Name)
 			}

@@ -62,7 +62,7 @@ func (p Pod) ConnectionLogs() ([]*accesslogv3.AccessLog, error) {
 // the names of both pods, so only it records per-pod metrics.
 func (p Pod) telemetry(tcp bool) telemetry {
 	t := telemetry{
-		key: p.Namespace, tcp: tcp, file: p.AccessLog, collector: p.Collector,
+		key: p.Namespace, tcp: tcp, inbound: p.Inbound, file: p.AccessLog, collector: p.Collector,
 		service: path.Base(p.Identity), namespace: p.Namespace, logName: "mesh", spanName: "%REQ(:METHOD)% " + p.Direction(),
 	}
 	t.addCommon()

@@ -14,7 +14,7 @@ import (
 type telemetry struct {
 	key       string // suffix of the runtime keys
 	tcp       bool   // connections are logged instead of requests
-	saves     bool   // routes can save an [Original]
+	inbound   bool   // the destination's side of a request in the mesh
 	file      string // path of the JSON Lines access log; empty disables it
 	collector bool   // export to wire.CollectorCluster instead of the file
 
@@ -39,7 +39,7 @@ func (c Config) gatewayTelemetry(tcp bool) telemetry {
 	namespace, name, _ := strings.Cut(c.Table, "/")
 	name, _, _ = strings.Cut(name, "/")
 	t := telemetry{
-		key: c.Table, tcp: tcp, saves: true, file: c.AccessLog, collector: c.Collector,
+		key: c.Table, tcp: tcp, file: c.AccessLog, collector: c.Collector,
 		service: name, namespace: namespace, logName: c.Table, spanName: "%REQ(:METHOD)% %ROUTE_NAME%",
 		live: gatewayTags(namespace, name),
 		podTags: slices.Concat(
@@ -82,11 +82,11 @@ func (t *telemetry) addCommon() {
 		t.add("bytes_sent", "aether.bytes_sent", "%BYTES_SENT%")
 		return
 	}
-	t.logBody = "%REQ(:METHOD)% " + t.original(OriginalPath()) + " %RESPONSE_CODE%"
+	t.logBody = "%REQ(:METHOD)% " + t.requestPath() + " %RESPONSE_CODE%"
 	t.add("route", "aether.route", "%ROUTE_NAME%")
 	t.add("method", "http.request.method", "%REQ(:METHOD)%")
-	t.add("host", "server.address", t.original(OriginalHost()))
-	t.add("path", "url.path", t.original(OriginalPath()))
+	t.add("host", "server.address", "%REQ(:AUTHORITY)%")
+	t.add("path", "url.path", t.requestPath())
 	t.add("status", "http.response.status_code", "%RESPONSE_CODE%")
 	t.add("grpc_status", "rpc.response.status_code", "%GRPC_STATUS(SNAKE_STRING)%")
 	t.add("details", "envoy.response_code_detail", "%RESPONSE_CODE_DETAILS%")
@@ -98,6 +98,15 @@ func (t *telemetry) addCommon() {
 	maps.Copy(t.attributes, map[string]string{
 		"url.scheme": "%REQ(:SCHEME)%", "network.protocol.name": "http", "network.protocol.version": protocolVersion,
 	})
+}
+
+// requestPath formats the path without the query string, which often contains secrets. The inbound side of the
+// mesh rewrites no path, so an x-envoy-original-path header there comes from the caller, and must not be logged.
+func (t telemetry) requestPath() string {
+	if t.inbound {
+		return "%PATH(NQ:PATH)%"
+	}
+	return "%PATH(NQ:ORIG_OR_PATH)%"
 }
 
 // protocolVersion formats the HTTP version without the "HTTP/" prefix, as the semantic conventions

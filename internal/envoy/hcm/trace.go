@@ -64,8 +64,8 @@ const maxSpans = 1024
 func (t telemetry) tags() []*tagv3.CustomTag {
 	attrs := maps.Clone(t.attributes)
 	// Override these built-in tags, which would include the query string.
-	attrs["grpc.path"] = t.original(OriginalPath())
-	attrs["http.url"] = "%REQ(:SCHEME)%://" + t.original(OriginalHost()) + t.original(OriginalPath())
+	attrs["grpc.path"] = t.requestPath()
+	attrs["http.url"] = "%REQ(:SCHEME)%://%REQ(:AUTHORITY)%" + t.requestPath()
 	var list []*tagv3.CustomTag
 	for _, key := range slices.Sorted(maps.Keys(attrs)) {
 		list = append(list, &tagv3.CustomTag{Tag: key, Type: &tagv3.CustomTag_Value{Value: attrs[key]}})

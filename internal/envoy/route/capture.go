@@ -123,5 +123,8 @@ func (r Route) forCapture(i int) Route {
 	for j := range r.Backends {
 		r.Backends[j].Rewrite.Path = PathChange{}
 	}
+	if c.query == embedQuery {
+		r.Request.Remove = append(slices.Clip(r.Request.Remove), loggedPath)
+	}
 	return r
 }

@@ -36,10 +36,9 @@ type AppliedPolicy struct {
 	Paths          []OwnPath
 }
 
-// applyPolicies makes the given Envoy routes run the filters of r's policies, and save the parts of the URL that r changes.
+// applyPolicies makes the given Envoy routes run the filters of r's policies.
 func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
-	saved, hasPolicies := r.originals(), len(r.Policies)+len(r.Chains) > 0
-	if !hasPolicies && len(saved) == 0 {
+	if len(r.Policies) == 0 && len(r.Chains) == 0 {
 		return nil
 	}
 	names := &structpb.Struct{Fields: map[string]*structpb.Value{}}
@@ -51,16 +50,14 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 		names.Fields[kind] = structpb.NewStringValue(name)
 	}
 	var selection map[string]*anypb.Any
-	if len(r.Chains)+len(saved) > 0 {
+	if len(r.Chains) > 0 {
 		var err error
-		if selection, err = stage.Select(r.Chains, vhost.Name, saved); err != nil {
+		if selection, err = stage.Select(r.Chains, vhost.Name); err != nil {
 			return err
 		}
 	}
 	for _, m := range list {
-		if hasPolicies {
-			m.Metadata = &corev3.Metadata{FilterMetadata: map[string]*structpb.Struct{PolicyMetadata: names}}
-		}
+		m.Metadata = &corev3.Metadata{FilterMetadata: map[string]*structpb.Struct{PolicyMetadata: names}}
 		if m.GetTypedPerFilterConfig() == nil {
 			m.TypedPerFilterConfig = map[string]*anypb.Any{}
 		}

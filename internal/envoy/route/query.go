@@ -20,6 +20,9 @@ const (
 	// embeddedQuery matches the text before the second copy of the path. A normalized path has no "^". The first
 	// copy is for the session filter, which compares it with the cookie's path.
 	embeddedQuery = `^[^^]*\^(.*)\^`
+
+	// loggedPath keeps an embedded query out of the access log if a request fails before the substitution.
+	loggedPath = "x-envoy-original-path"
 )
 
 const queryScript = `local function wants(handle, change)
@@ -33,6 +36,7 @@ function envoy_on_request(handle)
     if query ~= "" then
       query = "&" .. query:gsub("%?", "%%3F")
     end
+    headers:replace("` + loggedPath + `", path)
     headers:replace(":path", path .. "/^" .. query .. "^" .. path)
   elseif wants(handle, "` + dropQuery + `") then
     headers:replace(":path", path)

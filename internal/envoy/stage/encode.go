@@ -1,13 +1,11 @@
 package stage
 
 import (
-	"slices"
 	"strings"
 
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
-	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	compositev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/composite/v3"
 	chainv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/filter_chain/v3"
 	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/set_filter_state/v3"
@@ -31,7 +29,7 @@ const (
 //
 // The filter must be enabled there. A request whose route is found only by a second lookup then passes
 // all stages, which read their configuration from that route. Scopes disable the filter for other
-// requests, unless their route has a chain or saves a value.
+// requests, unless their route has a chain.
 func Filter() (*chainv3.FilterChainConfig, error) {
 	var packer wire.Packer
 	filters := []*corev3.TypedExtensionConfig{packer.Extension(selectFilter, &statev3.Config{})}
@@ -42,9 +40,9 @@ func Filter() (*chainv3.FilterChainConfig, error) {
 }
 
 // Select returns the per-filter configuration with which a route in a virtual host runs the chains. The
-// route's scope must have them in its [Set]. The saved values enter the filter state before any chain runs.
-func Select(chains []Chain, host string, saved []*valuev3.FilterStateValue) (map[string]*anypb.Any, error) {
-	names := &statev3.Config{OnRequestHeaders: slices.Clip(saved)}
+// route's scope must have them in its [Set].
+func Select(chains []Chain, host string) (map[string]*anypb.Any, error) {
+	names := &statev3.Config{}
 	for _, c := range chains {
 		name := strings.ReplaceAll(c.instance(host), "%", "%%")
 		names.OnRequestHeaders = append(names.OnRequestHeaders, wire.FilterState(c.Stage.filter(), "envoy.string", name))
@@ -62,8 +60,6 @@ type Set struct {
 	// Rerouted means that a request can move to another route of the scope after its filters were created.
 	// Every request then passes the stages.
 	Rerouted bool
-	// Saves means that a route enables the filter to save values, so unused stages must be disabled.
-	Saves bool
 
 	instances [count]map[string]Chain
 	used      bool
@@ -84,10 +80,10 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 	var packer wire.Packer
 	off := packer.Pack(&routev3.FilterConfig{Disabled: true})
 	config := map[string]*anypb.Any{FilterName: off}
-	if !s.used && !s.Saves {
+	if !s.used {
 		return config, packer.Err()
 	}
-	if s.used && s.Rerouted {
+	if s.Rerouted {
 		delete(config, FilterName)
 	}
 	for at := range count {

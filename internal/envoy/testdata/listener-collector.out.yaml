@@ -118,7 +118,7 @@ filter_chains:
                 string_value: '%GRPC_STATUS(SNAKE_STRING)%'
             - key: server.address
               value:
-                string_value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.host:PLAIN"},{"command":"REQ","param":":AUTHORITY"}]})%'
+                string_value: '%REQ(:AUTHORITY)%'
             - key: server.port
               value:
                 string_value: "80"
@@ -130,7 +130,7 @@ filter_chains:
                 string_value: '%DOWNSTREAM_TLS_VERSION%'
             - key: url.path
               value:
-                string_value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
+                string_value: '%PATH(NQ:ORIG_OR_PATH)%'
             - key: url.scheme
               value:
                 string_value: '%REQ(:SCHEME)%'
@@ -138,8 +138,7 @@ filter_chains:
               value:
                 string_value: '%REQ(USER-AGENT)%'
           body:
-            string_value: '%REQ(:METHOD)% %COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%
-              %RESPONSE_CODE%'
+            string_value: '%REQ(:METHOD)% %PATH(NQ:ORIG_OR_PATH)% %RESPONSE_CODE%'
           buffer_flush_interval: 1s
           buffer_size_bytes: 16384
           disable_builtin_labels: true
@@ -647,7 +646,7 @@ filter_chains:
         - tag: envoy.upstream_host
           value: '%UPSTREAM_HOST%'
         - tag: grpc.path
-          value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
+          value: '%PATH(NQ:ORIG_OR_PATH)%'
         - tag: http.request.body.size
           value: '%BYTES_RECEIVED%'
         - tag: http.request.method
@@ -657,7 +656,7 @@ filter_chains:
         - tag: http.response.status_code
           value: '%RESPONSE_CODE%'
         - tag: http.url
-          value: '%REQ(:SCHEME)%://%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.host:PLAIN"},{"command":"REQ","param":":AUTHORITY"}]})%%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
+          value: '%REQ(:SCHEME)%://%REQ(:AUTHORITY)%%PATH(NQ:ORIG_OR_PATH)%'
         - tag: network.peer.address
           value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
         - tag: network.protocol.name
@@ -668,7 +667,7 @@ filter_chains:
         - tag: rpc.response.status_code
           value: '%GRPC_STATUS(SNAKE_STRING)%'
         - tag: server.address
-          value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.host:PLAIN"},{"command":"REQ","param":":AUTHORITY"}]})%'
+          value: '%REQ(:AUTHORITY)%'
         - tag: server.port
           value: "80"
         - tag: tls.client.server_name
@@ -676,7 +675,7 @@ filter_chains:
         - tag: tls.protocol.version
           value: '%DOWNSTREAM_TLS_VERSION%'
         - tag: url.path
-          value: '%COALESCE({"operators":[{"command":"FILTER_STATE","param":"aether.path:PLAIN"},{"command":"PATH","param":"NQ:PATH"}]})%'
+          value: '%PATH(NQ:ORIG_OR_PATH)%'
         - tag: url.scheme
           value: '%REQ(:SCHEME)%'
         - tag: user_agent.original

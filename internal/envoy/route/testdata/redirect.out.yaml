@@ -18,18 +18,6 @@ response_headers_to_add:
     value: a,b
 response_headers_to_remove:
 - x-gone
-typed_per_filter_config:
-  aether.policy:
-    '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
-    config: {}
-  aether.policy.select:
-    '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
-    on_request_headers:
-    - factory_key: envoy.string
-      format_string:
-        text_format_source:
-          inline_string: '%PATH(NQ:PATH)%'
-      object_key: aether.path
 # of *.shop.example
 ---
 match:
@@ -55,18 +43,6 @@ response_headers_to_add:
     value: a,b
 response_headers_to_remove:
 - x-gone
-typed_per_filter_config:
-  aether.policy:
-    '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
-    config: {}
-  aether.policy.select:
-    '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
-    on_request_headers:
-    - factory_key: envoy.string
-      format_string:
-        text_format_source:
-          inline_string: '%PATH(NQ:PATH)%'
-      object_key: aether.path
 ---
 match:
   path_separated_prefix: /cart
@@ -85,15 +61,3 @@ response_headers_to_add:
     value: a,b
 response_headers_to_remove:
 - x-gone
-typed_per_filter_config:
-  aether.policy:
-    '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
-    config: {}
-  aether.policy.select:
-    '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
-    on_request_headers:
-    - factory_key: envoy.string
-      format_string:
-        text_format_source:
-          inline_string: '%PATH(NQ:PATH)%'
-      object_key: aether.path
