@@ -71,6 +71,8 @@ worlds:
       "shop/web/80|*":
         "*":
           - "*|outdated-listener: prefix , x-envoy-aether-policy= -> 503"
+          - "*|shop|login|callback: exact /oauth2/callback, ?state=aether-cba8e9f1-.* -> 404, AuthPolicy shop/login"
+          - "*|shop|login|logout: exact /oauth2/logout, cookie=.*aether-cba8e9f1-session.* -> 404, AuthPolicy shop/login"
           - "*|dot-segment: regex (?i).*(?:/|%2f|%5c)\\.\\.?(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/plaintext/0: prefix /plaintext -> 500, AuthPolicy shop/plaintext"
           - "shop/cart/plaintext/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+plaintext(?:(?:;|/|%2f|%5c).*)? -> 404"
@@ -80,6 +82,7 @@ worlds:
           - "shop/cart/outside/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+outside(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/login/0: prefix /login -> shop/cart/80, AuthPolicy shop/login"
           - "shop/cart/login/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+login(?:(?:;|/|%2f|%5c).*)? -> 404"
+          - "*|shop|login|logged-out: exact /oauth2/logout -> 404, AuthPolicy shop/login"
     Secret:
       authpolicy/shop/login/4c0dd49d50d709a2a26a0907: "from AuthPolicy/shop/login"
       authpolicy/shop/login/client-secret: "from AuthPolicy/shop/login"

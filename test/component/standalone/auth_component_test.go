@@ -53,7 +53,7 @@ func TestAnInvalidAuthPolicyClosesOnlyItsTargets(t *testing.T) {
 	w.waitForResponse("admin.example.com", http.StatusUnauthorized, "")
 	w.write("users.yaml", users("ann:hunter2"))
 	w.waitForResponse("admin.example.com", http.StatusInternalServerError, "")
-	w.reportsWithoutSecrets("line 1: Envoy supports only {SHA}")
+	w.reportsWithoutSecrets("line 1: the password is not a complete")
 
 	w.write("policy.yaml", authPolicy("targetRefs", "public: true"))
 	w.waitForResponse("admin.example.com", http.StatusOK, "shop")
