@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/instance"
 )
 
@@ -20,8 +21,8 @@ spec:
   loadBalancer: {type: RoundRobin}
 `
 
-// policyCost compares Envoy's CPU time per request on a route without a policy. In this tree, the other
-// routes of the listener have policies. The baseline has none, so it can be older than TrafficPolicy.
+// policyCost compares Envoy's CPU time per request on a route without a policy. The other routes of the listener
+// have policies, except in the first release, which lacks TrafficPolicy.
 func policyCost(ctx context.Context, o options) error {
 	programs, err := o.baselinePrograms(ctx)
 	if err != nil {
@@ -36,6 +37,7 @@ func policyCost(ctx context.Context, o options) error {
 	fmt.Printf("  %-8s %-12s %9.9s %9s %11s  %s\n", "scopes", "hostname", o.baseline, "this tree", "added cost", "added cost in each round")
 	for _, scopes := range []string{"Single", "PerHost"} {
 		baseline := gatewaySetup{aetherctl: filepath.Join(programs, "aetherctl"), envoy: o.envoy, backend: backend.Port, scopes: scopes}
+		baseline.policies = o.baseline != build.FirstRelease().Version
 		tree := gatewaySetup{aetherctl: o.aetherctl, envoy: o.envoy, backend: backend.Port, scopes: scopes, policies: true}
 		cases := hostCases()[:2] // an older revision may lack fall-through
 		for range o.rounds {
