@@ -86,7 +86,8 @@ func TestPodsMeshLosesNoRequests(t *testing.T) {
 	r := newRig(t, managed, strict)
 	r.Gateway("edge", "shop.example.com", "server")
 	r.Deploy(app{Name: "server", Node: serverNode, Replicas: 2}, app{Name: "client", Node: clientNode})
-	client, address, gateway := r.from("client"), r.ServiceAddress("server", "80"), r.Address("edge")
+	client, address, gateway := r.from("client"), r.ServiceAddress("server", "80"), r.awaitGateway("edge")
+	r.awaitCaller(client, address, r.identity("client"))
 
 	for _, component := range []string{"controller", "registrar", "agent"} {
 		t.Run("the "+component+" is killed", func(t *testing.T) {
@@ -102,10 +103,11 @@ func TestPodsMeshLosesNoRequests(t *testing.T) {
 	// closes its connections at SIGTERM can drop a request in transit, which must then be idempotent.
 	r.Deploy(app{Name: "delayed", Node: serverNode, Replicas: 2, StopDelay: 3})
 	r.Gateway("edge-delayed", "shop.example.com", "delayed")
+	r.awaitCaller(client, r.ServiceAddress("delayed", "80"), r.identity("client"))
 	for server, tt := range map[string]struct {
 		gateway string
 		kinds   []traffic.Kind
-	}{"server": {gateway, traffic.Kinds}, "delayed": {r.Address("edge-delayed"), allKinds}} {
+	}{"server": {gateway, traffic.Kinds}, "delayed": {r.awaitGateway("edge-delayed"), allKinds}} {
 		t.Run("Deployment "+server+" rolls", func(t *testing.T) {
 			r := r.in(t)
 			inner := traffic.StartFrom(t, client, r.ServiceAddress(server, "80"), server, tt.kinds...)

@@ -40,7 +40,8 @@ func TestPodsJoinAndLeaveWithoutLosingConnections(t *testing.T) {
 	outside.Deploy(app{Name: "client", Node: clientNode})
 	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
 	client, web, greeting := r.from("client"), r.ServiceAddress("server", "80"), r.ServiceAddress("server", "90")
-	inner, edge := traffic.StartFrom(t, client, web, "server", traffic.Kinds...), traffic.Start(t, r.Address("edge"), "shop.example.com")
+	r.awaitCaller(client, web, "") // kube-proxy refuses connections until it has seen the ready pod
+	inner, edge := traffic.StartFrom(t, client, web, "server", traffic.Kinds...), traffic.Start(t, r.awaitGateway("edge"), "shop.example.com")
 	plain := r.open(client, greeting)
 
 	r.label(managed, strict)
@@ -106,6 +107,7 @@ func TestPodsWorkAfterUninstalling(t *testing.T) {
 	r := newRig(t, managed, strict)
 	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
 	client, web := r.from("client"), r.ServiceAddress("server", "80")
+	r.awaitCaller(client, web, r.identity("client"))
 	flow := traffic.StartFrom(t, client, web, "server", traffic.KeepAlive, traffic.Fresh, traffic.HTTP2)
 	r.RestoreAfter()
 

@@ -162,6 +162,20 @@ func (r rig) awaitCaller(dial traffic.Dial, address, identity string) {
 	})
 }
 
+// awaitGateway waits until a Gateway serves shop.example.com, and returns its address. The proxies learn
+// of a pod some time after it is ready.
+func (r rig) awaitGateway(name string) string {
+	r.Helper()
+	q := request{address: r.Address(name), host: "shop.example.com"}
+	r.Eventually(func(ctx context.Context) string {
+		if _, _, err := q.send(ctx); err != nil {
+			return fmt.Sprintf("Gateway %s: %v", name, err)
+		}
+		return ""
+	})
+	return q.address
+}
+
 // request is one HTTP request on a new connection.
 type request struct {
 	dial    traffic.Dial

@@ -41,6 +41,9 @@ func TestPodsMeshTelemetry(t *testing.T) {
 	r.System("rollout", "status", "daemonset/aether-agent", waitFlag)
 	quiet.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
 	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})
+	for _, n := range []rig{quiet, r} {
+		n.awaitCaller(n.from("client"), n.ServiceAddress("server", "80"), n.identity("client"))
+	}
 	open := r.open(r.from("client"), r.ServiceAddress("server", "90"))
 	send := func(from rig, path string) {
 		if _, _, err := (request{dial: from.from("client"), address: from.ServiceAddress("server", "80"), path: path}).send(t.Context()); err != nil {

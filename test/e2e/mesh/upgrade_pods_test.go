@@ -16,7 +16,7 @@ func TestPodsAgentsAreReplacedWithoutLoss(t *testing.T) {
 	client, address := r.from("client"), r.ServiceAddress("server", "80")
 	r.awaitCaller(client, address, r.identity("client"))
 	inner := traffic.StartFrom(t, client, address, "server", append(slices.Clone(allKinds), traffic.GRPC)...)
-	edge := traffic.Start(t, r.Address("edge"), "shop.example.com", allKinds...)
+	edge := traffic.Start(t, r.awaitGateway("edge"), "shop.example.com", allKinds...)
 	r.progress(inner)
 
 	wait := []string{"wait", "--for=delete", waitFlag}
