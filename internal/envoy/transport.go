@@ -52,6 +52,7 @@ func (c ClientCertificates) configure(m *tlsv3.DownstreamTlsContext) {
 	if c.Trust == "" {
 		return
 	}
+	acceptAllKeys(m.GetCommonTlsContext().GetTlsParams())
 	by := secret(c.Trust)
 	m.RequireClientCertificate = wrapperspb.Bool(!c.Optional && !c.AllowMissing)
 	if !c.Optional {

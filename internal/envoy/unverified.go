@@ -21,6 +21,8 @@ func (n ServerName) Validate() error {
 // unverifiedSocket returns TLS settings that accept any certificate. They never include a client certificate.
 func (c Cluster) unverifiedSocket() (*corev3.TransportSocket, error) {
 	m := &tlsv3.UpstreamTlsContext{CommonTlsContext: protocolContext(c.Protocol), Sni: string(c.Tuning.ServerName)}
+	acceptAllKeys(m.GetCommonTlsContext().GetTlsParams())
+	m.CommonTlsContext.TlsParams.CipherSuites = unverifiedCipherSuites
 	if m.GetSni() == "" && checkServerName(c.External.Host) == nil {
 		m.Sni = c.External.Host
 	}

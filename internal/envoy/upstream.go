@@ -71,8 +71,10 @@ func (n SubjectName) check() error {
 // transportSocket configures TLS to the endpoints. The CA bundle and the client certificate are
 // delivered over SDS, so rotating them neither replaces the cluster nor closes its connections.
 func (t UpstreamTLS) transportSocket(p Protocol) (*corev3.TransportSocket, error) {
+	common := t.commonContext(p)
+	acceptAllKeys(common.GetTlsParams())
 	var packer wire.Packer
-	socket := packer.TransportSocket("envoy.transport_sockets.tls", &tlsv3.UpstreamTlsContext{CommonTlsContext: t.commonContext(p), Sni: t.ServerName})
+	socket := packer.TransportSocket("envoy.transport_sockets.tls", &tlsv3.UpstreamTlsContext{CommonTlsContext: common, Sni: t.ServerName})
 	return socket, packer.Err()
 }
 

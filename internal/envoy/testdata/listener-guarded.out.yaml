@@ -419,6 +419,23 @@ filter_chains:
             initial_fetch_timeout: 5s
             resource_api_version: V3
         tls_params:
+          ecdh_curves:
+          - X25519
+          - P-256
+          - P-384
+          - P-521
+          signature_algorithms:
+          - ecdsa_secp256r1_sha256
+          - rsa_pss_rsae_sha256
+          - rsa_pkcs1_sha256
+          - ecdsa_secp384r1_sha384
+          - rsa_pss_rsae_sha384
+          - rsa_pkcs1_sha384
+          - ecdsa_secp521r1_sha512
+          - rsa_pss_rsae_sha512
+          - rsa_pkcs1_sha512
+          - ed25519
+          - rsa_pkcs1_sha1
           tls_maximum_protocol_version: TLSv1_3
           tls_minimum_protocol_version: TLSv1_3
         validation_context_sds_secret_config:
@@ -837,6 +854,23 @@ filter_chains:
             initial_fetch_timeout: 5s
             resource_api_version: V3
         tls_params:
+          ecdh_curves:
+          - X25519
+          - P-256
+          - P-384
+          - P-521
+          signature_algorithms:
+          - ecdsa_secp256r1_sha256
+          - rsa_pss_rsae_sha256
+          - rsa_pkcs1_sha256
+          - ecdsa_secp384r1_sha384
+          - rsa_pss_rsae_sha384
+          - rsa_pkcs1_sha384
+          - ecdsa_secp521r1_sha512
+          - rsa_pss_rsae_sha512
+          - rsa_pkcs1_sha512
+          - ed25519
+          - rsa_pkcs1_sha1
           tls_maximum_protocol_version: TLSv1_3
           tls_minimum_protocol_version: TLSv1_3
         validation_context_sds_secret_config:
@@ -1270,6 +1304,23 @@ filter_chains:
             initial_fetch_timeout: 5s
             resource_api_version: V3
         tls_params:
+          ecdh_curves:
+          - X25519
+          - P-256
+          - P-384
+          - P-521
+          signature_algorithms:
+          - ecdsa_secp256r1_sha256
+          - rsa_pss_rsae_sha256
+          - rsa_pkcs1_sha256
+          - ecdsa_secp384r1_sha384
+          - rsa_pss_rsae_sha384
+          - rsa_pkcs1_sha384
+          - ecdsa_secp521r1_sha512
+          - rsa_pss_rsae_sha512
+          - rsa_pkcs1_sha512
+          - ed25519
+          - rsa_pkcs1_sha1
           tls_maximum_protocol_version: TLSv1_3
           tls_minimum_protocol_version: TLSv1_2
       require_client_certificate: false
@@ -1693,6 +1744,23 @@ filter_chains:
             initial_fetch_timeout: 5s
             resource_api_version: V3
         tls_params:
+          ecdh_curves:
+          - X25519
+          - P-256
+          - P-384
+          - P-521
+          signature_algorithms:
+          - ecdsa_secp256r1_sha256
+          - rsa_pss_rsae_sha256
+          - rsa_pkcs1_sha256
+          - ecdsa_secp384r1_sha384
+          - rsa_pss_rsae_sha384
+          - rsa_pkcs1_sha384
+          - ecdsa_secp521r1_sha512
+          - rsa_pss_rsae_sha512
+          - rsa_pkcs1_sha512
+          - ed25519
+          - rsa_pkcs1_sha1
           tls_maximum_protocol_version: TLSv1_3
           tls_minimum_protocol_version: TLSv1_2
       require_client_certificate: false

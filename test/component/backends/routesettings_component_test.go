@@ -91,7 +91,7 @@ func TestRouteSettings(t *testing.T) {
 	for name, test := range map[string]func(*settingsRig){
 		"unverified TLS": (*settingsRig).unverifiedTLS, "invalid policies": (*settingsRig).invalidPolicies, "error pages": (*settingsRig).errorPages,
 		"binding policy": (*settingsRig).pagesBehindBindingPolicy, "idle timeout": (*settingsRig).idleTimeout, "gRPC": (*settingsRig).grpcCalls,
-		"queries": (*settingsRig).queries, "external check": (*settingsRig).behindExternalCheck,
+		"queries": (*settingsRig).queries, "external check": (*settingsRig).behindExternalCheck, "TLS algorithms": (*settingsRig).tlsAlgorithms,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := &settingsRig{*shared}

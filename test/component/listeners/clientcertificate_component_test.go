@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/test/framework/keypair"
 )
 
 const verifiedHosts = `, clients: {http3: {enabled: true}, headersWithUnderscores: Allow, tls: {
@@ -63,6 +64,7 @@ func TestClientCertificatesPerHost(t *testing.T) {
   spec: {parentRefs: [{name: web}], hostnames: ["*.example"], rules: [{backendRefs: [{name: shop, port: 80}]}]}}`)
 		t.Run("HTTPS", w.testHTTPS)
 		t.Run("details", w.testDetails)
+		t.Run("key types", func(t *testing.T) { w.testKeyTypes(t, staff) })
 		t.Run("other listeners", w.testOtherListeners)
 		t.Run("resumption", w.testResumption)
 
@@ -133,6 +135,19 @@ func (w certificateRig) testHTTPS(t *testing.T) {
 		for protocol, result := range map[string]string{"HTTP/1": w.ask(c.port, config, c.host), "HTTP/3": w.dialQUIC(c.port, config).get(c.host, "C-Subject", "mine")} {
 			if got := seen(result, "C-Result", "C-Subject", "C_Subject"); got != c.want {
 				t.Errorf("%s on port %d, server name %q, host %s: got %s, want %s", protocol, c.port, c.serverName, c.host, got, c.want)
+			}
+		}
+	}
+}
+
+func (w certificateRig) testKeyTypes(t *testing.T, by *pair) {
+	for name, key := range keypair.Keys(t) {
+		client := keypair.WithKey(t, key, &x509.Certificate{Subject: pkix.Name{CommonName: name}}, by.Pair)
+		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+			config := presenting("admin.example", &pair{Pair: client})
+			config.MaxVersion = version
+			if got := seen(w.ask(443, config, "admin.example"), "C-Subject"); got != "200 CN="+name {
+				t.Errorf("a key of the type %s in %s: got %s", name, tls.VersionName(version), got)
 			}
 		}
 	}

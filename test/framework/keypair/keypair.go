@@ -4,8 +4,10 @@ package keypair
 import (
 	"crypto"
 	"crypto/ecdsa"
+	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -14,6 +16,8 @@ import (
 	"math/big"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/must"
 )
 
 // Pair is a certificate and its key.
@@ -31,12 +35,30 @@ func New(t testing.TB, template *x509.Certificate, issuer *Pair) *Pair {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return WithKey(t, key, template, issuer)
+}
+
+// WithKey is like [New] for an existing key.
+func WithKey(t testing.TB, key crypto.Signer, template *x509.Certificate, issuer *Pair) *Pair {
+	t.Helper()
 	p := &Pair{Key: key}
 	if issuer == nil {
 		issuer = &Pair{Cert: template, Key: key}
 	}
 	p.Cert = issuer.Sign(t, template, key.Public())
 	return p
+}
+
+// Keys returns a new key of each type that certificates commonly have, by the name of the type.
+func Keys(t testing.TB) map[string]crypto.Signer {
+	t.Helper()
+	_, edwards, err := ed25519.GenerateKey(rand.Reader)
+	must.NoError(t, err)
+	keys := map[string]crypto.Signer{"ed25519": edwards, "rsa": must.Get(rsa.GenerateKey(rand.Reader, 2048))(t)}
+	for name, curve := range map[string]elliptic.Curve{"p256": elliptic.P256(), "p384": elliptic.P384(), "p521": elliptic.P521()} {
+		keys[name] = must.Get(ecdsa.GenerateKey(curve, rand.Reader))(t)
+	}
+	return keys
 }
 
 // Authority creates a CA, signed by the given pair or self-signed if it is nil.
