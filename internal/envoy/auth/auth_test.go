@@ -10,7 +10,8 @@ import (
 const point = `"kty":"OKP","crv":"Ed25519","x":"WGZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmY"`
 
 func TestParseKeys(t *testing.T) {
-	got, err := auth.ParseKeys([]byte(`{"keys": [{` + point + `, "use": "enc"}, {` + point + `, "use": "sig", "note": "hunter2"}]}`))
+	got, err := auth.ParseKeys([]byte(`{"keys": [{` + point + `, "use": "enc"}, {"kty": "OKP", "crv": "X25519", "use": "enc"},
+		{` + point + `, "use": "sig", "note": "hunter2"}]}`))
 	if want := `{"keys":[{` + point + `}]}`; err != nil || got != want {
 		t.Errorf("got %s, %v; want %s", got, err, want)
 	}

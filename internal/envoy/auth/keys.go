@@ -33,14 +33,14 @@ func ParseKeys(jwks []byte) (string, error) {
 	}
 	var out jose.JSONWebKeySet
 	for i, text := range in.Keys {
-		var key jose.JSONWebKey
+		key, err := ReadKey(text)
 		switch {
-		case key.UnmarshalJSON(text) != nil:
-			return "", fmt.Errorf("key %d is not a valid RSA, EC or Ed25519 key", i)
-		case !key.IsPublic():
+		case err == nil && !key.IsPublic():
 			return "", fmt.Errorf("key %d is a private or symmetric key; list only public keys", i)
 		case key.Use != "" && key.Use != "sig":
 			continue
+		case err != nil:
+			return "", fmt.Errorf("key %d is not a valid RSA, EC or Ed25519 key", i)
 		}
 		if err := checkKey(key); err != nil {
 			return "", fmt.Errorf("key %d: %w", i, err)

@@ -20,8 +20,8 @@ const anyBytes = `\C*`
 // singleBearer denies an Authorization header that has anything besides one bearer token.
 func singleBearer(p *wire.Packer) *rbacv3.RBAC {
 	return firstMatch(p,
-		headerRule(p, Authorization, `[Bb]earer +[-A-Za-z0-9._~+/=]*`, rbacconfigv3.RBAC_ALLOW),
-		headerRule(p, Authorization, anyBytes+"[Bb]earer "+anyBytes, rbacconfigv3.RBAC_DENY))
+		headerRule(p, Authorization, `(?i:bearer) +[-A-Za-z0-9._~+/=]*`, rbacconfigv3.RBAC_ALLOW),
+		headerRule(p, Authorization, anyBytes+"(?i:bearer) "+anyBytes, rbacconfigv3.RBAC_DENY))
 }
 
 // singleCookie denies a request that has the named cookie more than once.

@@ -71,7 +71,9 @@ func (t Token) provider(p Provider) *jwtv3.JwtProvider {
 	case t.Header != "":
 		m.FromHeaders = []*jwtv3.JwtHeader{{Name: t.Header}}
 	default:
-		m.FromHeaders = []*jwtv3.JwtHeader{{Name: Authorization, ValuePrefix: "Bearer "}, {Name: Authorization, ValuePrefix: "bearer "}}
+		for _, scheme := range []string{"Bearer ", "bearer ", "BEARER "} { // Envoy compares the case
+			m.FromHeaders = append(m.FromHeaders, &jwtv3.JwtHeader{Name: Authorization, ValuePrefix: scheme})
+		}
 	}
 	if p.Keys.Local != "" {
 		m.JwksSourceSpecifier = &jwtv3.JwtProvider_LocalJwks{LocalJwks: wire.Text(p.Keys.Local)}

@@ -25,7 +25,7 @@ func readClaims(token string) (claims, error) {
 	if len(parts) != 3 {
 		return claims{}, errors.New("the token is not a signed JWT")
 	}
-	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
+	payload, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(parts[1], "="))
 	c := claims{&structpb.Struct{}}
 	if err != nil || c.UnmarshalJSON(payload) != nil { // the parser's errors quote the input
 		return claims{}, errors.New("the claims of the token are malformed")

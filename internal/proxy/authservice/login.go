@@ -34,7 +34,7 @@ func (s *Service) newLogin(spec auth.Check, tokens *bearer) (*login, error) {
 		return nil, err
 	}
 	l.verifier = oidc.NewVerifier(l.Issuer, l.keys, &oidc.Config{
-		ClientID: l.ClientID, SupportedSigningAlgs: provider.Algorithms[string](), Now: func() time.Time { return time.Now().Add(-clockSkew) },
+		ClientID: l.ClientID, SupportedSigningAlgs: provider.Algorithms(), Now: func() time.Time { return time.Now().Add(-clockSkew) },
 	})
 	l.codec, err = session.NewCodec(l.Login)
 	return l, err

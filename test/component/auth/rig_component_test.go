@@ -6,6 +6,7 @@ package auth_test
 import (
 	"context"
 	"crypto/ed25519"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -241,6 +242,12 @@ func (i issuer) token(t *testing.T, fields claims) string {
 	maps.Copy(all, fields)
 	signer := must.Get(jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: i.key}, nil))(t)
 	return must.Get(jwt.Signed(signer).Claims(all).Serialize())(t)
+}
+
+// paddedToken signs a payload as AWS load balancers do, with padding in the base64.
+func (i issuer) paddedToken(payload string) string {
+	text := base64.URLEncoding.EncodeToString([]byte(`{"alg": "EdDSA"}`)) + "." + base64.URLEncoding.EncodeToString([]byte(payload))
+	return text + "." + base64.URLEncoding.EncodeToString(ed25519.Sign(i.key, []byte(text)))
 }
 
 func (i issuer) bearer(t *testing.T, fields claims) headers {

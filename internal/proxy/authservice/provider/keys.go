@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/go-jose/go-jose/v4"
 
@@ -20,14 +18,6 @@ const (
 	maxRSABits  = 8192
 	maxAttempts = 16 // keys to try for a token
 )
-
-// ErrSignature means that a token is malformed, or that no key of the provider has signed it.
-var ErrSignature = errors.New("no key of the issuer has signed the token")
-
-// Algorithms returns the accepted signature algorithms, which all use public keys.
-func Algorithms[T ~string]() []T {
-	return []T{"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"}
-}
 
 // Keys verifies the signatures of one provider.
 type Keys struct {
@@ -60,9 +50,9 @@ func (k *Keys) Load(ctx context.Context) error {
 // VerifySignature returns the payload of a token. If no known key fits, it fetches the keys again (OpenID
 // Connect Core 1.0, 10.1.1).
 func (k *Keys) VerifySignature(ctx context.Context, token string) ([]byte, error) {
-	signed, err := jose.ParseSignedCompact(token, Algorithms[jose.SignatureAlgorithm]())
+	signed, err := parseToken(token)
 	if err != nil {
-		return nil, ErrSignature
+		return nil, err
 	}
 	if k.local != nil {
 		return k.local.verify(signed)
@@ -113,17 +103,14 @@ type keySet []jose.JSONWebKey
 // parseKeys returns the public signature keys of a set, and ignores all others (RFC 7517, 5).
 func parseKeys(text []byte) (*keySet, error) {
 	var in struct {
-		Keys []map[string]json.RawMessage `json:"keys"`
+		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
 		return nil, err
 	}
 	var set keySet
-	for _, members := range in.Keys {
-		// Certificates and their thumbprints are not needed, and some providers encode them wrongly.
-		maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool { return strings.HasPrefix(name, "x5") })
-		var key jose.JSONWebKey
-		if plain, err := json.Marshal(members); err == nil && key.UnmarshalJSON(plain) == nil && usable(key) {
+	for _, text := range in.Keys {
+		if key, err := auth.ReadKey(text); err == nil && usable(key) {
 			set = append(set, key)
 		}
 	}
@@ -138,15 +125,14 @@ func usable(key jose.JSONWebKey) bool {
 	return key.IsPublic() && (key.Use == "" || key.Use == "sig") && (!isRSA || public.N.BitLen() <= maxRSABits)
 }
 
-func (s *keySet) verify(signed *jose.JSONWebSignature) ([]byte, error) {
-	header := signed.Signatures[0].Header
+func (s *keySet) verify(t signedToken) ([]byte, error) {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	candidates := slices.DeleteFunc(slices.Clone(*s), func(key jose.JSONWebKey) bool {
-		return differ(key.KeyID, header.KeyID) || differ(key.Algorithm, header.Algorithm)
+		return differ(key.KeyID, t.keyID) || differ(key.Algorithm, t.method.Alg())
 	})
 	for _, key := range candidates[:min(len(candidates), maxAttempts)] {
-		if payload, err := signed.Verify(key.Key); err == nil {
-			return payload, nil
+		if t.method.Verify(t.text, t.signature, key.Key) == nil {
+			return t.payload, nil
 		}
 	}
 	return nil, ErrSignature
