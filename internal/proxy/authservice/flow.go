@@ -95,24 +95,3 @@ func beganWith(s session.Session, flow session.Flow) bool {
 	c, err := readClaims(s.IDToken)
 	return err == nil && c.text("nonce") == flow.Nonce
 }
-
-// maxLogoutHint limits the ID token in a logout's URL, because many servers refuse a request line above 8 KiB.
-const maxLogoutHint = 7500
-
-// logOut ends the session, also at the provider (OpenID Connect RP-Initiated Logout 1.0).
-func (v visit) logOut(ctx context.Context) answer {
-	s, _ := v.jar.Session()
-	v.jar.Clear()
-	metadata, err := v.client.Metadata(ctx, v.Provider)
-	if err != nil {
-		return providerFailed(err)
-	}
-	endpoint, after := cmp.Or(v.EndSessionEndpoint, metadata.EndSession), cmp.Or(v.PostLogoutURL, v.absolute("/"))
-	if endpoint == "" {
-		return redirect(http.StatusFound, after)
-	}
-	if len(s.IDToken) > maxLogoutHint { // the provider then asks the user to confirm
-		s.IDToken = ""
-	}
-	return toProvider("end_session_endpoint", endpoint, map[string]string{"client_id": v.ClientID, "id_token_hint": s.IDToken, "post_logout_redirect_uri": after})
-}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -49,13 +51,13 @@ func (l *login) requestTokens(ctx context.Context, call func(context.Context, *o
 	defer cancel()
 	tokens, err := call(ctx, config)
 	if err != nil {
-		return nil, classify(err)
+		return nil, l.classify(err)
 	}
 	return tokens, nil
 }
 
 // classify describes the failure of a token request without the response's body, which may repeat credentials.
-func classify(err error) error {
+func (l *login) classify(err error) error {
 	failure, responded := errors.AsType[*oauth2.RetrieveError](err)
 	if !responded {
 		return fmt.Errorf("%w: %w", errUnavailable, err)
@@ -64,10 +66,21 @@ func classify(err error) error {
 	case temporary(status), failure.ErrorCode == "" && status != http.StatusBadRequest && status != http.StatusUnauthorized: // as from a load balancer
 		return fmt.Errorf("%w: the token endpoint responded with status %d", errUnavailable, status)
 	case failure.ErrorCode == "invalid_client", failure.ErrorCode == "unauthorized_client":
-		return fmt.Errorf("the token endpoint returned %s; check clientID, the client secret and clientAuthentication", failure.ErrorCode)
+		return fmt.Errorf("the token endpoint returned %s (%.300q); check clientID, the client secret and clientAuthentication",
+			failure.ErrorCode, l.redact(failure.ErrorDescription))
 	default:
-		return fmt.Errorf("%w with status %d and the error %.64q", errRefused, status, failure.ErrorCode)
+		return fmt.Errorf("%w with status %d and the error %.64q (%.300q)", errRefused, status, failure.ErrorCode, l.redact(failure.ErrorDescription))
 	}
+}
+
+// longWord matches a word that could be a code or a token.
+var longWord = regexp.MustCompile(`\S{20,}`)
+
+// redact removes what could be a credential from a provider's message.
+func (l *login) redact(message string) string {
+	const redacted = "[redacted]"
+	secret := string(l.ClientSecret)
+	return longWord.ReplaceAllString(strings.NewReplacer(secret, redacted, url.QueryEscape(secret), redacted).Replace(message), redacted)
 }
 
 func temporary(status int) bool {
