@@ -58,7 +58,7 @@ func (c *compiler) read(from source, parse func([]byte) error) {
 	case !from.exists:
 		why = "does not exist"
 	case len(from.value) == 0:
-		why = "has no entry " + from.entry
+		why = "has no entry " + from.entry + ", or that entry is empty"
 	default:
 		err := parse(from.value)
 		if err == nil {
