@@ -4,15 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
 	"golang.org/x/oauth2"
 
-	"aether.io/aether/internal/proxy/authservice/provider"
 	"aether.io/aether/internal/proxy/authservice/session"
 )
 
@@ -22,70 +18,6 @@ const (
 	// maxMargin is how much earlier than its tokens a session expires, so that they are valid at the backend.
 	maxMargin = 10 * time.Second
 )
-
-var (
-	errUnavailable = errors.New("the provider is unavailable")
-	errRefused     = errors.New("the token endpoint refused the grant")
-)
-
-// requestTokens makes one call to the token endpoint.
-func (l *login) requestTokens(ctx context.Context, call func(context.Context, *oauth2.Config) (*oauth2.Token, error)) (*oauth2.Token, error) {
-	if err := l.keys.Load(ctx); err != nil { // before the call spends a code or a refresh token
-		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
-	}
-	endpoint := l.TokenEndpoint
-	if endpoint.URL == "" {
-		metadata, err := l.client.Metadata(ctx, l.Provider)
-		if err == nil {
-			endpoint, err = provider.Locate(l.Provider, "token_endpoint", metadata.Token)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errUnavailable, err)
-		}
-	}
-	config := &oauth2.Config{ClientID: l.ClientID, ClientSecret: string(l.ClientSecret), Endpoint: oauth2.Endpoint{TokenURL: endpoint.URL, AuthStyle: oauth2.AuthStyleInHeader}}
-	if l.SecretInBody {
-		config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
-	}
-	ctx, cancel := context.WithTimeout(context.WithValue(ctx, oauth2.HTTPClient, l.client.HTTP(endpoint)), provider.Timeout)
-	defer cancel()
-	tokens, err := call(ctx, config)
-	if err != nil {
-		return nil, l.classify(err)
-	}
-	return tokens, nil
-}
-
-// classify describes the failure of a token request without the response's body, which may repeat credentials.
-func (l *login) classify(err error) error {
-	failure, responded := errors.AsType[*oauth2.RetrieveError](err)
-	if !responded {
-		return fmt.Errorf("%w: %w", errUnavailable, err)
-	}
-	switch status := failure.Response.StatusCode; {
-	case temporary(status), failure.ErrorCode == "" && status != http.StatusBadRequest && status != http.StatusUnauthorized: // as from a load balancer
-		return fmt.Errorf("%w: the token endpoint responded with status %d", errUnavailable, status)
-	case failure.ErrorCode == "invalid_client", failure.ErrorCode == "unauthorized_client":
-		return fmt.Errorf("the token endpoint returned %s (%.300q); check clientID, the client secret and clientAuthentication",
-			failure.ErrorCode, l.redact(failure.ErrorDescription))
-	default:
-		return fmt.Errorf("%w with status %d and the error %.64q (%.300q)", errRefused, status, failure.ErrorCode, l.redact(failure.ErrorDescription))
-	}
-}
-
-// longWord matches a word that could be a code or a token.
-var longWord = regexp.MustCompile(`\S{20,}`)
-
-// redact removes what could be a credential from a provider's message.
-func (l *login) redact(message string) string {
-	const redacted = "[redacted]"
-	secret := string(l.ClientSecret)
-	return longWord.ReplaceAllString(strings.NewReplacer(secret, redacted, url.QueryEscape(secret), redacted).Replace(message), redacted)
-}
-
-func temporary(status int) bool {
-	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
-}
 
 // grant is a verified response of the token endpoint.
 type grant struct {

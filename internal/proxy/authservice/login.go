@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -25,6 +26,7 @@ type login struct {
 	verifier  *oidc.IDTokenVerifier
 	codec     *session.Codec
 	refreshes *refreshes
+	unescaped atomic.Bool // the token endpoint last accepted [unescapedCredentials]
 }
 
 func (s *Service) newLogin(spec auth.Check, tokens *bearer) (*login, error) {

@@ -145,8 +145,11 @@ func testSameResultsAsEnvoy(t *testing.T, r *rig) {
 	unsigned := "eyJhbGciOiJub25lIn0." + strings.Split(valid, ".")[1] + "."
 	tokens = append(tokens, login.paddedToken(`{"iss":"login","aud":"shop","scope":"write"}`), forger.token(t, claims{"aud": "shop", "scope": "write"}), unsigned, "a.b.c", valid+"; token="+valid)
 	for _, from := range []struct{ field, header, prefix string }{
-		{"", "Authorization", "Bearer "}, {"", "Authorization", "bearer "}, {"", "Authorization", "BEARER "},
-		{"fromHeader: X-Token", "X-Token", ""}, {"fromCookie: token", "Cookie", "a=1; token="},
+		{"", "Authorization", "Bearer "},
+		{"", "Authorization", "bearer "},
+		{"", "Authorization", "BEARER "},
+		{"fromHeader: X-Token", "X-Token", ""},
+		{"fromCookie: token", "Cookie", "a=1; token="},
 	} {
 		const policy = `jwt: {providers: [{issuer: login, audiences: [shop], keys: %s}], requiredClaims: [{claim: scope, values: [write, "true", "1"]}],
   claimHeaders: [{claim: v, header: X-V}, {claim: scope, header: X-Scope}], %s}`

@@ -22,6 +22,7 @@ func TestLoginFlow(t *testing.T) {
 		"two logins on a host":        testTwoLogins,
 		"TLS ends at a load balancer": testRedirectScheme,
 		"an internal discovery URL":   testDiscoveryURL,
+		"special characters":          testSpecialCharactersInSecret,
 		"logout":                      testLogout,
 	})
 }
@@ -160,6 +161,28 @@ func testRedirectScheme(t *testing.T, r *rig) {
 func testDiscoveryURL(t *testing.T, r *rig) {
 	s := r.site(t, "internal", `discoveryURL: "http://internal.default.svc/.well-known/openid-configuration"`)
 	s.expect(t, 200, s.page, nil)
+}
+
+// RFC 6749, 2.3.1 escapes the secret within Authorization, but some providers compare it as it is.
+func testSpecialCharactersInSecret(t *testing.T, r *rig) {
+	const value = "a+b/c="
+	s := r.site(t, "special", "")
+	r.apply(t, secret("special", "client-secret", value))
+	for _, c := range []struct {
+		expected      string
+		status, calls int
+	}{
+		{url.QueryEscape(value), 200, 1},
+		{value, 200, 2},
+		{value, 200, 1},
+		{url.QueryEscape(value), 200, 2},
+		{"other", 401, 2},
+	} {
+		s.Set(authserver.Behavior{Secret: c.expected})
+		before := s.Calls("/token")
+		s.through(r).expect(t, c.status, s.page, nil)
+		s.expectCalls(t, "/token", before+c.calls)
+	}
 }
 
 func testLogout(t *testing.T, r *rig) {

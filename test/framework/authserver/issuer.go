@@ -27,6 +27,7 @@ type Behavior struct {
 	Lifetime  time.Duration     // of access tokens; 0 means an hour
 	UserInfo  Claims            // added to the response of /userinfo
 	Failures  map[string]int    // statuses by path
+	Secret    string            // the client secret as it must appear in Authorization; "" means ClientSecret
 	NoIDToken bool
 	Down      bool // every response is 503
 }
@@ -135,6 +136,11 @@ func (i *Issuer) serveTokens(w http.ResponseWriter, r *http.Request) {
 		Refresh   string `json:"refresh_token,omitempty"`
 		ExpiresIn int    `json:"expires_in,omitempty"`
 	}
+	if id, secret, _ := r.BasicAuth(); id != ClientID || secret != cmp.Or(i.behavior.Secret, ClientSecret) {
+		w.WriteHeader(http.StatusUnauthorized)
+		_ = json.NewEncoder(w).Encode(response{Error: "invalid_client"})
+		return
+	}
 	grant := cmp.Or(r.PostFormValue("code"), r.PostFormValue("refresh_token"))
 	asked, valid := i.grants[grant]
 	delete(i.grants, grant)
@@ -142,7 +148,7 @@ func (i *Issuer) serveTokens(w http.ResponseWriter, r *http.Request) {
 		valid = asked.Get("redirect_uri") == r.PostFormValue("redirect_uri") &&
 			asked.Get("code_challenge") == oauth2.S256ChallengeFromVerifier(r.PostFormValue("code_verifier"))
 	}
-	if id, secret, _ := r.BasicAuth(); !valid || id != ClientID || secret != ClientSecret {
+	if !valid {
 		w.WriteHeader(http.StatusBadRequest)
 		_ = json.NewEncoder(w).Encode(response{Error: "invalid_grant"})
 		return
