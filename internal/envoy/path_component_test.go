@@ -43,8 +43,12 @@ func TestNormalPathMatchesEnvoy(t *testing.T) {
 	_, port := edge(t, r)
 	for _, path := range append(escapes(), paths(2000)...) {
 		a := sendRequest(t, port, "GET "+path+" HTTP/1.1", "Host: a.example")
-		if got := route.NormalPath(a.Header.Get("X-Path")); a.Status != 200 || got != route.NormalPath(path) {
-			t.Errorf("%s: status %d, Envoy normalized to %q, NormalPath to %q", path, a.Status, a.Header.Get("X-Path"), route.NormalPath(path))
+		seen := a.Header.Get("X-Path")
+		if a.Status != 200 || seen != route.RequestPath(path) {
+			t.Errorf("%s: status %d, Envoy normalized to %q, RequestPath to %q", path, a.Status, seen, route.RequestPath(path))
+		}
+		if route.NormalPath(seen) != route.NormalPath(path) {
+			t.Errorf("%s: Envoy normalized to %q, NormalPath to %q", path, seen, route.NormalPath(path))
 		}
 	}
 }

@@ -18,23 +18,28 @@ func NormalPath(path string) string {
 	if !strings.HasPrefix(path, "/") {
 		return path
 	}
-	return resolveDots(unescape(path, strings.ToUpper))
+	return resolveDots(withoutDotParameters(unescape(path, strings.ToUpper)))
 }
 
 // RequestPath returns the path that Envoy routes and forwards for a request's path, which starts with a
 // slash and has no query. The path must consist of visible ASCII characters and well-formed escapes.
 func RequestPath(path string) string {
 	unsafe := strings.NewReplacer(`\`, "/", `"`, "%22", "<", "%3C", ">", "%3E", "^", "%5E", "`", "%60", "{", "%7B", "|", "%7C", "}", "%7D")
-	return resolveDots(unescape(unsafe.Replace(path), func(escape string) string { return escape }))
+	// Envoy removes the parameters first, so "%2e%2e;x" reaches the backend as "..;x".
+	return resolveDots(unescape(unsafe.Replace(withoutDotParameters(path)), func(escape string) string { return escape }))
 }
+
+var dotParameters = regexp.MustCompile(`(/\.\.?);[^/]*`)
+
+// withoutDotParameters turns the segments ".;x" and "..;x" into dot segments.
+func withoutDotParameters(path string) string { return dotParameters.ReplaceAllString(path, "$1") }
 
 // resolveDots removes the dot segments of an absolute path.
 func resolveDots(path string) string {
 	var out []string
 	list := strings.Split(path, "/")[1:]
 	for i, segment := range list {
-		name, _, _ := strings.Cut(segment, ";")
-		switch name {
+		switch segment {
 		case ".":
 		case "..":
 			out = out[:max(len(out)-1, 0)]

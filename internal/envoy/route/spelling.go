@@ -16,7 +16,8 @@ const (
 	separators = `(?:(?:;[^/]*)?(?:` + slash + `))+`
 	anyRest    = `(?:(?:;|` + slash + `).*)?`
 	emptyRest  = `(?:;[^/]*|` + slash + `)*`
-	// dotSegment matches the dot segments that survive normalization, because an escaped slash delimits them.
+	// dotSegment matches the dot segments that survive normalization, because an escaped slash delimits them
+	// or they have both an escaped dot and a parameter.
 	dotSegment = `(?i).*(?:` + slash + `)\.\.?` + anyRest
 )
 

@@ -134,6 +134,7 @@ func TestAuthPolicySurvivesHostnameFallThrough(t *testing.T) {
 		{"W.shop.test", "//a/b", "404"},
 		{"w.shop.test", "/a%2Fb", "404"},
 		{"x.shop.test", "/x/..%2Fa/b", "404"},
+		{"x.shop.test", "/x/%2e%2e;p/a/b", "404"},
 		{"w.shop.test", "/a/b/c", backendAt("b3")},
 		{"w.shop.test", "/a", backendAt("b1")},
 		{"shop.test", "/a/b", backendAt("b1")},
