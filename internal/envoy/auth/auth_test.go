@@ -22,6 +22,8 @@ func TestParseKeys(t *testing.T) {
 		"a symmetric key":   {`{"keys": [{"kty": "oct", "k": "hunter22"}]}`, "private or symmetric"},
 		"a short RSA key":   {`{"keys": [{"kty": "RSA", "n": "hunter21", "e": "AQAB"}]}`, "at least 2048 bits"},
 		"a wrong algorithm": {`{"keys": [{` + point + `, "alg": "hunter2"}]}`, "[EdDSA]"},
+		"a list as the use": {`{"keys": [{` + point + `, "use": ["hunter2"]}]}`, "key 0 is not a valid"},
+		"a list as the alg": {`{"keys": [{` + point + `, "alg": ["hunter2"]}]}`, "key 0 is not a valid"},
 		"too large":         {strings.Repeat("hunter2", 10_000), "the limit is 65536"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"strings"
 
 	"github.com/go-jose/go-jose/v4"
@@ -15,31 +16,30 @@ var coordinateSizes = map[string]int{"P-256": 32, "P-384": 48, "P-521": 66}
 var toRawURLAlphabet = strings.NewReplacer("+", "-", "/", "_", "=", "")
 
 // ReadKey reads a JSON Web Key, and tolerates the mistakes that providers make: padded or standard base64,
-// coordinates of the wrong length, and malformed certificates or thumbprints. The result has Use even with an error.
+// coordinates of the wrong length, and malformed certificates or thumbprints. It sets Use even if it returns
+// an error, so that callers can skip encryption keys of unknown types.
 func ReadKey(text []byte) (jose.JSONWebKey, error) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil {
 		return jose.JSONWebKey{}, err
 	}
-	plain := map[string]string{} // lists are not needed
-	for name, value := range members {
-		var s string
-		if !strings.HasPrefix(name, "x5") && json.Unmarshal(value, &s) == nil {
-			plain[name] = s
-		}
+	member := func(name string) (value string) {
+		_ = json.Unmarshal(members[name], &value) // go-jose rejects a member of another type below
+		return value
 	}
+	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool { return strings.HasPrefix(name, "x5") })
 	for _, name := range []string{"n", "e", "x", "y"} {
-		if number, exists := plain[name]; exists {
-			plain[name] = normalizeNumber(number, coordinateSizes[plain["crv"]])
+		if number := member(name); number != "" {
+			members[name], _ = json.Marshal(normalizeNumber(number, coordinateSizes[member("crv")])) // every string can be encoded
 		}
 	}
 	var key jose.JSONWebKey
-	text, err := json.Marshal(plain)
+	text, err := json.Marshal(members)
 	if err == nil {
 		err = key.UnmarshalJSON(text)
 	}
 	if err != nil {
-		return jose.JSONWebKey{Use: plain["use"]}, err
+		return jose.JSONWebKey{Use: member("use")}, err
 	}
 	return key, nil
 }
