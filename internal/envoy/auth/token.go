@@ -71,7 +71,7 @@ func (t Token) provider(p Provider) *jwtv3.JwtProvider {
 	case t.Header != "":
 		m.FromHeaders = []*jwtv3.JwtHeader{{Name: t.Header}}
 	default:
-		for _, scheme := range []string{"Bearer ", "bearer ", "BEARER "} { // Envoy compares the case
+		for _, scheme := range []string{"Bearer ", "bearer ", "BEARER "} { // Envoy's match is case-sensitive
 			m.FromHeaders = append(m.FromHeaders, &jwtv3.JwtHeader{Name: Authorization, ValuePrefix: scheme})
 		}
 	}

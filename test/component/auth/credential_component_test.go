@@ -143,7 +143,8 @@ func testSameResultsAsEnvoy(t *testing.T, r *rig) {
 	}
 	valid := tokens[0]
 	unsigned := "eyJhbGciOiJub25lIn0." + strings.Split(valid, ".")[1] + "."
-	tokens = append(tokens, login.paddedToken(`{"iss":"login","aud":"shop","scope":"write"}`), forger.token(t, claims{"aud": "shop", "scope": "write"}), unsigned, "a.b.c", valid+"; token="+valid)
+	padded := login.paddedToken(`{"iss":"login","aud":"shop","scope":"write"}`)
+	tokens = append(tokens, padded, forger.token(t, claims{"aud": "shop", "scope": "write"}), unsigned, "a.b.c", valid+"; token="+valid)
 	for _, from := range []struct{ field, header, prefix string }{
 		{"", "Authorization", "Bearer "},
 		{"", "Authorization", "bearer "},
@@ -156,6 +157,7 @@ func testSameResultsAsEnvoy(t *testing.T, r *rig) {
 		r.apply(t, protected("local", fmt.Sprintf(policy, `{inline: '`+keys+`'}`, from.field)),
 			protected("remote", fmt.Sprintf(policy, `{remote: {url: "http://login.test/", backendRef: {name: same, port: 80}}}`, from.field)))
 		r.expect(t, 200, "http://local.test/", headers{from.header: from.prefix + valid})
+		r.expect(t, 200, "http://remote.test/", headers{from.header: from.prefix + padded})
 		for i, token := range tokens {
 			result := func(host string) string {
 				got := r.get(t, "http://"+host+".test/", headers{from.header: from.prefix + token})

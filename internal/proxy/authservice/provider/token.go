@@ -19,7 +19,7 @@ func Algorithms() []string {
 type signedToken struct {
 	method             jwt.SigningMethod
 	keyID              string
-	text               string // what the signature covers
+	text               string // the encoded header and payload, exactly as they were signed
 	payload, signature []byte
 }
 

@@ -10,7 +10,7 @@ import (
 	"aether.io/aether/test/framework/must"
 )
 
-// Another library than the verifier's signs the tokens.
+// go-jose signs the tokens and golang-jwt verifies them, so the test does not compare a library with itself.
 func TestSignatures(t *testing.T) {
 	const payload = `{"sub":"ann"}`
 	keys := keypair.Keys(t)
