@@ -80,6 +80,13 @@ require (
 )
 
 require (
+	github.com/jstemmer/go-junit-report v1.0.0 // indirect
+	github.com/nginxinc/nginx-go-crossplane v0.4.88 // indirect
+	golang.org/x/mod v0.42.0 // indirect
+	golang.org/x/tools v0.52.0 // indirect
+)
+
+require (
 	cel.dev/cel-go v0.32.0 // indirect
 	github.com/GehirnInc/crypt v0.0.0-20230320061759-8cc1b52080c5 // indirect
 	github.com/Microsoft/go-winio v0.6.2 // indirect

@@ -1,6 +1,7 @@
 package routing
 
 import (
+	networkingv1 "k8s.io/api/networking/v1"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -127,7 +128,15 @@ func describeKinds() []object.Descriptor {
 	for _, k := range RouteKinds() {
 		list = append(list, k.Descriptor)
 	}
-	return list
+	return append(list, ingressKinds()...)
+}
+
+func ingressKinds() []object.Descriptor {
+	networking := networkingv1.SchemeGroupVersion.WithResource
+	parameters := describe[configv1.IngressParameters](object.IngressParameters, configv1.GroupVersion().WithResource("ingressparameters"))
+	parameters.Optional = true // the CRD chart may be older than the controller
+	ingresses := describe[networkingv1.Ingress](object.Ingress, networking("ingresses"))
+	return []object.Descriptor{parameters, describe[networkingv1.IngressClass](object.IngressClass, networking("ingressclasses")), ingresses}
 }
 
 func describe[T any, P interface {

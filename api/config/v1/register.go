@@ -18,6 +18,7 @@ const (
 	KindAccessPolicy      = "AccessPolicy"
 	KindAuthPolicy        = "AuthPolicy"
 	KindTrafficPolicy     = "TrafficPolicy"
+	KindIngressParameters = "IngressParameters"
 )
 
 // MeshConfigName is the required name of a MeshConfig, which limits each namespace to one.
@@ -34,6 +35,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		GroupVersion(),
 		&MeshConfig{}, &MeshConfigList{},
 		&GatewayParameters{}, &GatewayParametersList{},
+		&IngressParameters{}, &IngressParametersList{},
 		&AccessPolicy{}, &AccessPolicyList{},
 		&AuthPolicy{}, &AuthPolicyList{},
 		&trafficv1.TrafficPolicy{}, &trafficv1.TrafficPolicyList{},

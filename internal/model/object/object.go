@@ -35,10 +35,13 @@ const (
 	BackendTLSPolicy  Kind = "BackendTLSPolicy"
 	AccessPolicy      Kind = "AccessPolicy"
 	AuthPolicy        Kind = "AuthPolicy"
+	Ingress           Kind = "Ingress"
+	IngressClass      Kind = "IngressClass"
+	IngressParameters Kind = "IngressParameters"
 )
 
 // Namespaced reports whether objects of the kind live in a namespace.
-func (k Kind) Namespaced() bool { return k != GatewayClass && k != Namespace }
+func (k Kind) Namespaced() bool { return k != GatewayClass && k != IngressClass && k != Namespace }
 
 // Key names one object. Namespace is empty for kinds that are not namespaced.
 type Key struct {

@@ -18,7 +18,7 @@ type Status struct {
 	// UID distinguishes the object from earlier ones with the same name. It is empty if the object was
 	// deleted or the source has no UIDs.
 	UID types.UID
-	// Value points to a GatewayClassStatus, GatewayStatus, ListenerSetStatus, RouteStatus,
+	// Value points to a GatewayClassStatus, GatewayStatus, ListenerSetStatus, RouteStatus, [IngressStatus],
 	// PolicyStatus, MeshConfigStatus or AccessPolicyStatus. It lists only this controller's parents and
 	// ancestors, has no lastTransitionTime, and must not be modified. It is nil if the object was deleted
 	// or is no longer managed.
