@@ -278,14 +278,14 @@ func (f *session) emit(replacements []replaced, now time.Time) []object.Change {
 		changes = append(changes, object.Change{Key: r.key, Rejection: r.refused, Implied: r.implied()})
 	}
 	slices.SortFunc(changes, compareChanges(f.rank)) // sort first, so that positions increase in the same order
-	versions := make(map[object.Key]*version, len(replacements))
+	byKey := make(map[object.Key]replaced, len(replacements))
 	for _, r := range replacements {
-		versions[r.key] = r.now
+		byKey[r.key] = r
 	}
 	for i := range changes {
 		key := changes[i].Key
 		at := f.position.Advance(key.Kind)
-		v := versions[key]
+		v := byKey[key].now
 		before, known := f.writer.Record(key)
 		if v == nil {
 			if known {
@@ -301,6 +301,9 @@ func (f *session) emit(replacements []replaced, now time.Time) []object.Change {
 			f.writer.SaveRecord(key, r)
 		}
 		changes[i].Object = v.stamped(&r, at)
+		if byKey[key].closed {
+			changes[i].Object = markClosed(changes[i].Object)
+		}
 	}
 	return changes
 }

@@ -58,6 +58,20 @@ type declaration struct {
 	edited     bool     // edited since its problems were last reported
 	positional bool     // the findings may cite lines
 	salvaged   bool     // good is a stand-in for a policy in a file with a syntax error
+	unreadable string   // the syntax error that hides a change to an Ingress's annotations
+}
+
+// rejections returns the errors of the declaration's manifest, each with its path.
+func (c *declaration) rejections() (list []string) {
+	for _, f := range c.findings {
+		if f.Severity == source.Refused {
+			list = append(list, strings.TrimPrefix(f.Path+": "+f.Message, ": "))
+		}
+	}
+	if c.unreadable != "" {
+		list = append(list, c.unreadable)
+	}
+	return list
 }
 
 // version is a valid version of an object.
@@ -132,6 +146,7 @@ func (x *index) apply(l loaded, t *touched) bool {
 	f.err, f.doc, f.policyNote = l.err, l.doc, ""
 	if l.err != nil {
 		x.closePolicies(f, l.salvaged, t)
+		f.closeIngresses(l.salvaged, t)
 	}
 	if l.err != nil || l.unchanged {
 		return true
@@ -345,11 +360,9 @@ func (x *index) rejection(key object.Key) string {
 	if c == nil {
 		return ""
 	}
-	var list []string
-	for _, f := range c.findings {
-		if f.Severity == source.Refused {
-			list = append(list, strings.TrimPrefix(f.Path+": "+f.Message, ": "))
-		}
+	list := c.rejections()
+	if c.closed() { // this also makes settle notice the change
+		list = append(list, "the paths of the Ingress "+closedNote)
 	}
 	return strings.Join(list, "; ")
 }
@@ -360,6 +373,7 @@ type replaced struct {
 	key         object.Key
 	before, now *version
 	refused     string
+	closed      bool // see [declaration.closed]
 }
 
 // implied reports whether the object has no manifest, either before or after the change.
@@ -380,7 +394,7 @@ func (x *index) settle(t *touched) []replaced {
 		if unchanged && x.refused[key] == refused {
 			return
 		}
-		out = append(out, replaced{key, before, now, refused})
+		out = append(out, replaced{key, before, now, refused, x.owner(key).closed()})
 		if x.refused[key] = refused; refused == "" {
 			delete(x.refused, key)
 		}
@@ -534,6 +548,8 @@ func (x *index) findingsOf(c *declaration) []manifest.Finding {
 	switch {
 	case owner == c && (standin.Needed(c.key.Kind) || c.good.standIn):
 		*last = addClause(*last, "requests to the policy's targets fail")
+	case owner == c && c.closed():
+		*last = addClause(*last, "the paths of the Ingress "+closedNote)
 	case owner == nil:
 		*last = addClause(*last, "there is no good version to fall back to, so the object is not in effect")
 	case owner == c:

@@ -50,6 +50,9 @@ func (x *index) closePolicies(f *file, policies []manifest.Document, t *touched)
 	var added []*declaration
 	for i := range policies {
 		key, raw := policies[i].Key, policies[i].Raw
+		if key.Kind == object.Ingress { // see closeIngresses
+			continue
+		}
 		var previous *version
 		if c := before[key]; c != nil {
 			previous = c.good

@@ -44,30 +44,36 @@ func (meshConfigDecoder) decode(u *unstructured.Unstructured) (object.Object, st
 	return c, ""
 }
 
-// parametersDecoder validates GatewayParameters against the embedded CRD, whichever CRD the cluster
-// has. It drops unknown fields and rejects invalid values.
-type parametersDecoder struct{ crds *crd.Validator }
+// parametersDecoder validates GatewayParameters or IngressParameters against the embedded CRD, whichever
+// CRD the cluster has. It drops unknown fields and rejects invalid values.
+type parametersDecoder struct {
+	kind object.Descriptor
+	crds *crd.Validator
+}
 
 func (p parametersDecoder) decode(u *unstructured.Unstructured) (object.Object, string) {
-	o := &configv1.GatewayParameters{}
-	if err := metadata(u, &o.ObjectMeta); err != nil {
-		return o, err.Error()
+	var meta metav1.ObjectMeta
+	withMeta := func(o object.Object) object.Object {
+		*o.(metav1.ObjectMetaAccessor).GetObjectMeta().(*metav1.ObjectMeta) = meta
+		return o
+	}
+	if err := metadata(u, &meta); err != nil {
+		return withMeta(p.kind.New()), err.Error()
 	}
 	admitted := u.DeepCopy()
-	admitted.SetGroupVersionKind(configv1.GroupVersion().WithKind(configv1.KindGatewayParameters))
+	admitted.SetGroupVersionKind(configv1.GroupVersion().WithKind(string(p.kind.Kind)))
 	delete(admitted.Object, "metadata")
-	admitted.SetNamespace(o.Namespace)
-	admitted.SetName(o.Name)
+	admitted.SetNamespace(meta.Namespace)
+	admitted.SetName(meta.Name)
 	_, errs := p.crds.Admit(context.Background(), admitted, nil)
 	if len(errs) > 0 {
-		return o, formatErrors(errs)
+		return withMeta(p.kind.New()), formatErrors(errs)
 	}
-	out := &configv1.GatewayParameters{}
+	out := p.kind.New()
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(admitted.Object, out); err != nil {
-		return o, err.Error()
+		return withMeta(p.kind.New()), err.Error()
 	}
-	out.ObjectMeta = o.ObjectMeta
-	return out, ""
+	return withMeta(out), ""
 }
 
 // metadata decodes an object's metadata, which the API server has already validated.

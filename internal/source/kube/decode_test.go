@@ -44,6 +44,7 @@ func TestMalformedObjectDoesNotAffectOthers(t *testing.T) {
 		"parameters with an unknown mode":         {object.GatewayParameters, "{mode: Shared}", "{mode: Both}", "spec.mode"},
 		"parameters with a number out of range":   {object.GatewayParameters, "{}", "{clients: {trustedHops: -1}}", "spec.clients.trustedHops"},
 		"parameters with an object for a list":    {object.GatewayParameters, "{}", "{clients: {proxyProtocol: {trustedCIDRs: {}}}}", "spec.clients.proxyProtocol.trustedCIDRs"},
+		"IngressParameters with a bad dialect":    {object.IngressParameters, "{gatewayRef: {name: a}}", "{gatewayRef: {name: a}, dialect: 1}", "spec.dialect"},
 		"parameters whose spec is a list of them": {object.GatewayParameters, "{}", "[{}]", "spec"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,8 +1,11 @@
 package kube
 
 import (
+	"regexp"
+
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
@@ -136,8 +139,8 @@ func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Valid
 		k.New, k.Decoder = newUnstructured, failClosedDecoder{d, crds}
 	}
 	switch d.Kind {
-	case object.GatewayParameters:
-		k.New, k.Decoder = newUnstructured, parametersDecoder{crds}
+	case object.GatewayParameters, object.IngressParameters:
+		k.New, k.Decoder = newUnstructured, parametersDecoder{d, crds}
 	case object.MeshConfig:
 		k.New, k.Decoder = newUnstructured, meshConfigDecoder{}
 	case object.AccessPolicy:
@@ -183,6 +186,7 @@ func trimmer(d object.Descriptor, withheld types.NamespacedName) func(object.Obj
 		object.Pod:           func(o object.Object) { mesh.Trim(o.(*corev1.Pod)) },
 		object.Gateway:       trimGateway,
 		object.ListenerSet:   trimListenerSet,
+		object.Ingress:       trimIngress,
 	}[d.Kind]
 }
 
@@ -202,6 +206,8 @@ func trimGateway(o object.Object) { o.(*gatewayv1.Gateway).Status = gatewayv1.Ga
 func trimListenerSet(o object.Object) {
 	o.(*gatewayv1.ListenerSet).Status = gatewayv1.ListenerSetStatus{}
 }
+
+func trimIngress(o object.Object) { o.(*networkingv1.Ingress).Status = networkingv1.IngressStatus{} }
 
 // trimService clears the status, except for the load balancer addresses of Services that Aether
 // creates for Gateways.
@@ -230,14 +236,26 @@ func trimEndpointSlice(o object.Object) {
 // caBundleKey is the entry that holds CA certificates in Secrets and ConfigMaps.
 const caBundleKey = certs.BundleKey
 
+// revocationListKey is the entry of a Secret that holds certificate revocation lists.
+const revocationListKey = "ca.crl"
+
+// passwordHash matches one hash in a format of crypt(3) or RFC 2307. A Secret for an Ingress's basic authentication
+// can have one such entry for each user.
+var passwordHash = regexp.MustCompile(`^(\$(apr1|2[abxy]?|[1567y])\$|\{(S?SHA|PLAIN)\})\S{1,256}\s*$`)
+
 // trimSecret keeps only the entries that Aether reads, so that unrelated secrets are not held in
 // memory. It removes all data from the withheld Secret.
 func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	return func(o object.Object) {
 		s := o.(*corev1.Secret)
 		stored := map[string][]byte{}
-		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, caBundleKey, configv1.BasicAuthKey, configv1.BasicAuthAlternateKey, configv1.OIDCClientSecretKey} {
+		for _, key := range []string{corev1.TLSCertKey, corev1.TLSPrivateKeyKey, caBundleKey, revocationListKey, configv1.BasicAuthKey, configv1.BasicAuthAlternateKey, configv1.OIDCClientSecretKey} {
 			if value, has := s.Data[key]; has {
+				stored[key] = value
+			}
+		}
+		for key, value := range s.Data {
+			if passwordHash.Match(value) {
 				stored[key] = value
 			}
 		}

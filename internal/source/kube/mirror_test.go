@@ -177,7 +177,7 @@ func TestEveryKindIsWatched(t *testing.T) {
 	var got []object.Kind
 	for _, k := range kinds(types.NamespacedName{}, ownCRDs(t)) {
 		got = append(got, k.Name)
-		if !slices.Contains([]string{"", "discovery.k8s.io", "gateway.networking.k8s.io", "config.aether.io"}, k.Resource.Group) {
+		if !slices.Contains([]string{"", "discovery.k8s.io", "networking.k8s.io", "gateway.networking.k8s.io", "config.aether.io"}, k.Resource.Group) {
 			t.Errorf("%s is of group %q", k.Name, k.Resource.Group)
 		}
 	}

@@ -29,6 +29,8 @@ func newStorable(k object.Kind) object.Object {
 		return &configv1.MeshConfig{}
 	case object.GatewayParameters:
 		return &configv1.GatewayParameters{}
+	case object.IngressParameters:
+		return &configv1.IngressParameters{}
 	}
 	return nil
 }

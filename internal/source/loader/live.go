@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/model/object"
@@ -76,7 +77,7 @@ func (r *Reader) live(ctx context.Context, kind object.Kind, item json.RawMessag
 // newBuiltin returns an empty object of a built-in kind, or nil for a custom resource.
 func newBuiltin(kind object.Kind) object.Object {
 	d, ok := routing.Describe(kind)
-	if !ok || d.Resource.Group != corev1.GroupName && d.Resource.Group != discoveryv1.GroupName {
+	if !ok || !slices.Contains([]string{corev1.GroupName, discoveryv1.GroupName, networkingv1.GroupName}, d.Resource.Group) {
 		return nil
 	}
 	return d.New()

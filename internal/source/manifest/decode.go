@@ -68,7 +68,7 @@ func (d *Decoder) Decode(ctx context.Context, doc *Document, old *Document) Admi
 		r.custom(ctx, old)
 		r.reportEmpty(empty)
 	default:
-		r.core()
+		r.core(meta)
 	}
 	doc.explain(r.Findings)
 	if r.rejected() {
@@ -203,7 +203,11 @@ func (r *decoding) metadata() *metav1.ObjectMeta {
 	meta := &metav1.ObjectMeta{}
 	if r.simpleMeta = decodeSimpleMeta(fields, meta); !r.simpleMeta {
 		*meta = metav1.ObjectMeta{}
-		r.into(fields, meta, Warning, "metadata")
+		severity := Warning
+		if r.kind.Kind == object.Ingress { // the field may be a misplaced annotation that restricts access
+			severity = Refused
+		}
+		r.into(fields, meta, severity, "metadata")
 	}
 	meta.Name, meta.Namespace = r.doc.Key.Name, r.doc.Key.Namespace
 	name := apivalidation.NameIsDNSSubdomain
@@ -260,7 +264,7 @@ func (r *decoding) custom(ctx context.Context, old *Document) {
 	unknown, errs := r.decoder.crds.Admit(ctx, u, before)
 	delete(u.Object, "metadata")
 	severity := Warning
-	if r.kind.Kind == object.GatewayParameters || r.kind.restrictsAccess() { // an ignored typo would change a deployment or widen a rule
+	if r.kind.Kind == object.GatewayParameters || r.kind.Kind == object.IngressParameters || r.kind.restrictsAccess() { // an ignored typo would change a deployment or widen a rule
 		severity = Refused
 	}
 	r.addErrors(errs)
@@ -342,8 +346,12 @@ func (r *decoding) warnUnknown(path, meant string, ok bool) {
 }
 
 // core decodes a built-in type and rejects unknown fields, as kubectl does by default.
-func (r *decoding) core() {
-	if v, _ := r.doc.content["apiVersion"].(string); !strings.HasSuffix("/"+v, "/v1") {
+func (r *decoding) core(meta *metav1.ObjectMeta) {
+	switch v, _ := r.doc.content["apiVersion"].(string); {
+	case r.kind.Kind == object.Ingress && (strings.HasSuffix(v, "/v1beta1") || groupOf(v) == formerIngressGroup):
+		r.reject("apiVersion", removedIngressVersion(v))
+		return
+	case !strings.HasSuffix("/"+v, "/v1"):
 		r.reject("apiVersion", fmt.Sprintf("%q is not served; use v1", v))
 		return
 	}
@@ -356,7 +364,7 @@ func (r *decoding) core() {
 	r.Object = r.kind.New()
 	r.into(r.doc.content, r.Object, Refused, "")
 	if !r.rejected() {
-		r.Object.SetName(r.doc.Key.Name)
+		setMeta(r.Object, meta)
 		r.Findings = append(r.Findings, r.kind.admit(r.Object)...)
 	}
 }

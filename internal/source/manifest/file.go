@@ -23,7 +23,8 @@ type File struct {
 	Documents []Document
 	Err       error // a [*SyntaxError] or ErrEmpty; there are then no documents
 	// Salvaged holds the Key and Raw of each policy that fails closed, if Err is a [*SyntaxError]. Raw may
-	// have only the policy's targets, and the key's name is empty if it could not be read.
+	// have only the policy's targets, and the key's name is empty if it could not be read. It also holds each
+	// Ingress, whose Raw may have only the metadata, or is nil if the annotations cannot be read.
 	Salvaged []Document
 	// Skip is set if the file seems to belong to another tool, and says why. Documents and Err matter
 	// then only to a caller that knows the file to have held manifests before.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -28,6 +29,9 @@ type kind struct {
 // lookup returns the supported kind with the given API group and name.
 func lookup(group, name string) (kind, bool) {
 	d, ok := routing.Describe(object.Kind(name))
+	if d.Kind == object.Ingress && group == formerIngressGroup { // it gets an error that names the object
+		group = d.Resource.Group
+	}
 	if !ok || d.Resource.Group != group {
 		return kind{}, false
 	}
@@ -47,6 +51,10 @@ func builtinAdmitter(k object.Kind) func(object.Object) []Finding {
 		return admitConfigMap
 	case object.EndpointSlice:
 		return admitEndpointSlice
+	case object.Ingress:
+		return admitIngress
+	case object.IngressClass:
+		return admitIngressClass
 	default:
 		return nil
 	}
@@ -131,9 +139,9 @@ const maxGroupDistance = 4
 func misnamed(group, name string) (path, message string) {
 	for _, k := range routing.Kinds() {
 		// Many other projects reuse built-in names such as Service.
-		distinctive := k.Resource.Group == gatewayv1.GroupName || k.Resource.Group == configv1.GroupName
+		distinctive := k.Resource.Group == gatewayv1.GroupName || k.Resource.Group == configv1.GroupName || k.Resource.Group == networkingv1.GroupName
 		sameKind := string(k.Kind) == name
-		nearGroup := distinctive && spelling.Distance(group, k.Resource.Group) <= maxGroupDistance
+		nearGroup := distinctive && spelling.Distance(group, k.Resource.Group) <= maxGroupDistance || k.Kind == object.Ingress && group == ""
 		switch {
 		case k.Resource.Group == group && oneTypo(name, string(k.Kind)):
 			return "kind", fmt.Sprintf("%s has no kind %q; did you mean %s?", cmp.Or(group, "the core API"), name, k.Kind)

@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/source/standin"
 )
 
-// salvage returns the policies that fail closed in a file with a syntax error. See [File.Salvaged].
+// salvage returns the Ingresses and the policies that fail closed in a file with a syntax error. See [File.Salvaged].
 func salvage(text []byte) (policies []Document) {
 	for _, c := range split(text) {
 		documents, err := Parse(c.text)
@@ -22,7 +22,11 @@ func salvage(text []byte) (policies []Document) {
 			documents = scan(c.text)
 		}
 		for i := range documents {
-			if d, _ := routing.Describe(documents[i].Key.Kind); d.FailClosed || len(standin.Essentials(d.Kind, documents[i].Raw)) > 0 {
+			d, _ := routing.Describe(documents[i].Key.Kind)
+			if d.Kind == object.Ingress && err != nil {
+				documents[i].Raw = salvageAnnotations(c.text)
+			}
+			if d.FailClosed || d.Kind == object.Ingress || len(standin.Essentials(d.Kind, documents[i].Raw)) > 0 {
 				policies = append(policies, Document{Key: documents[i].Key, Raw: documents[i].Raw})
 			}
 		}

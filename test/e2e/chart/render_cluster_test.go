@@ -282,7 +282,7 @@ func TestRBACIsLimitedToWatchedNamespaces(t *testing.T) {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 	want := []string{
-		"namespaces", "customresourcedefinitions", "gatewayclasses shops", "gatewayclasses/status shops", "tokenreviews", "clusterrolebindings", "leases", "subjectaccessreviews",
+		"namespaces", "customresourcedefinitions", "ingressclasses", "gatewayclasses shops", "gatewayclasses/status shops", "tokenreviews", "clusterrolebindings", "leases", "subjectaccessreviews",
 		"validatingwebhookconfigurations aether-controller-webhook.aether-system",
 	}
 	if diff := cmp.Diff(want, wide); diff != "" {
