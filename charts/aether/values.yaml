@@ -171,6 +171,43 @@ gatewayClass:
   # Optional GatewayParameters with defaults for all Gateways of the class, as {name: …, namespace: …}.
   parameters: {}
 
+# An IngressClass, with a Gateway named aether-ingress in the release namespace that serves its Ingresses on ports 80
+# and 443. HTTPRoutes and ListenerSets of all watched namespaces can attach to that Gateway too.
+ingress:
+  # Create the IngressClass, the Gateway and their parameters. Disabling it deletes the Gateway and releases its address.
+  enabled: false
+  # Name of the IngressClass. It must be unique in the cluster.
+  className: aether
+  # Make it the cluster's default class, which also serves the Ingresses that name no class.
+  default: false
+  # Standard follows the Ingress specification. IngressNginx adds the annotations, defaults and matching of ingress-nginx.
+  dialect: Standard
+  # Names of other classes whose Ingresses are also served, for a trial beside their controller.
+  additionalClasses: []
+  # Serve the Ingresses that name no class, without being the default class.
+  serveWithoutClass: false
+  # Write the Gateway's addresses to the status of each Ingress. external-dns then moves its records, so set it to false
+  # during a trial.
+  publishStatus: true
+  # Service in the release namespace for requests that match no Ingress, as {name: …, port: …}. If empty, they get 404.
+  defaultBackend: {}
+  # TLS Secret in the release namespace for hosts without their own certificate. If empty, Helm generates a self-signed
+  # certificate and keeps it across upgrades. Set it with tools that only render the chart, or each rendering has a new one.
+  defaultCertificate: ""
+  # Prefix of the annotations, if it is not nginx.ingress.kubernetes.io. Requires the dialect IngressNginx.
+  annotationPrefix: ""
+  # Values of the annotations that an Ingress does not set, as strings, by their names without the prefix. Requires the
+  # dialect IngressNginx.
+  defaultAnnotations: {}
+  # nginx directives that follow the configuration-snippet of every Ingress. Requires the dialect IngressNginx.
+  commonSnippet: ""
+  # Strict-Transport-Security header of HTTPS responses. null selects one year with includeSubDomains, and "" omits the
+  # header. Requires the dialect IngressNginx.
+  strictTransportSecurity: null
+  # Spec of the Gateway's GatewayParameters. ExternalName Services and auth-url hosts outside the cluster need
+  # {backends: {allowExternalNames: true}}, which lets the author of any Ingress reach most addresses that the proxies can.
+  gatewayParameters: {}
+
 # The controller Deployment.
 controller:
   # Number of replicas. All of them serve proxies, and the leader also writes statuses.

@@ -71,6 +71,7 @@ Problems affect the exit status only with --check.`,
 			if found, err = found.pick(q); err != nil {
 				return err
 			}
+			found = found.withIngressNotes()
 			if err := found.print(cmd.OutOrStdout(), t.output, q); err != nil {
 				return err
 			}
@@ -103,6 +104,7 @@ func (f findings) print(w io.Writer, output string, q query) error {
 	}
 	f.docs = nil // already printed in full
 	printList(w, "# ", "Problems", f.problemLines())
+	printList(w, "# ", "Ignored", f.ignoredLines())
 	return nil
 }
 

@@ -37,7 +37,7 @@ func topCommand(env Environment) *cobra.Command {
 		Short: "Show live request rates, success rates and latency",
 		Long: `Show requests per second, success rate, p50 and p99 latency, and the use of mTLS.
 
-  routes    one row for each HTTPRoute and GRPCRoute, on a Gateway or in the mesh
+  routes    one row for each HTTPRoute, GRPCRoute and Ingress, on a Gateway or in the mesh
   services  one row for each caller and Service; TCP pairs show connections instead
 
 Without an argument, the command shows both. A caller is a Gateway or a ServiceAccount. The

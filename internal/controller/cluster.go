@@ -99,6 +99,7 @@ func (k *cluster) setupSource() error {
 		OnObject: func(id object.Key, o object.Object) {
 			k.projection.Seen(id, o)
 			if sink.Has(id.Kind) {
+				sink.Observe(id, o)
 				k.statuses.ObserveStored(id, o.GetUID(), sink.HasOurs(o), func(d status.Document) bool { return sink.Matches(o, d) })
 			}
 		},
@@ -113,6 +114,7 @@ func (k *cluster) setupSource() error {
 	k.platform.watch = func(ctx context.Context, apply batchFunc) error {
 		return objects.Run(ctx, func(ctx context.Context, b source.Batch) error {
 			defer k.lastGood.Notify() // the batch may change which last known good versions are in use
+			sink.Forget(b.Changes)
 			return apply(ctx, b)
 		})
 	}
@@ -227,5 +229,6 @@ func (k *cluster) setupEvents() error {
 	k.platform.recordEvent = recorder.Record
 	k.platform.add("Event recorder", recorder.Run)
 	k.platform.addLeader("object Events", func(ctx context.Context) error { return k.events.Run(ctx) })
+	k.platform.addLeader("Ingress Events", func(ctx context.Context) error { return k.events.RunIngresses(ctx) })
 	return nil
 }

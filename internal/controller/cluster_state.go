@@ -47,10 +47,13 @@ func (k *cluster) setupLastGood() error {
 }
 
 // inUse returns which of the given objects are in effect. The release namespace's MeshConfig
-// always counts, because future Gateways will inherit from it.
+// always counts, because future Gateways will inherit from it. IngressParameters always count too.
 func (k *cluster) inUse(keys []object.Key) map[object.Key]bool {
 	used := k.pipeline.Used(keys)
 	used[object.Key{Kind: object.MeshConfig, Namespace: k.cfg.ReleaseNamespace, Name: configv1.MeshConfigName}] = true
+	for _, id := range keys {
+		used[id] = used[id] || id.Kind == object.IngressParameters
+	}
 	return used
 }
 

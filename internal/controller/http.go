@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync/atomic"
 
 	"aether.io/aether/internal/controller/admin"
 	"aether.io/aether/internal/controller/problem"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -40,11 +42,17 @@ func (c *controller) addHTTPListeners(cfg *ClusterConfig) {
 func (c *controller) adminHandler() http.Handler {
 	return admin.Handler(admin.Config{
 		ReleaseNamespace: c.cfg.ReleaseNamespace, TrustDomain: c.id.TrustDomain().Name(), System: c.cfg.system(),
-		Cache: c.cache, Statuses: c.statuses, Objects: c.pipeline.Objects, Candidates: c.propagation.Candidates,
+		Cache: c.cache, Statuses: c.statuses, Objects: c.pipeline.Objects, Candidates: c.candidates,
 		CA: c.rotator.Status, Audit: c.issuer.Audit, Denials: c.reviewDenials,
 		Problems: c.listProblems, Replicas: c.roster.Replicas,
 		Journal: c.journal, Metrics: c.cfg.Metrics, Log: c.cfg.Log,
 	})
+}
+
+// candidates returns the objects that have no effect unless they have a status. In a cluster, an Ingress without
+// one usually belongs to another controller.
+func (c *controller) candidates() []object.Key {
+	return slices.DeleteFunc(c.propagation.Candidates(), func(k object.Key) bool { return k.Kind == object.Ingress && c.cfg.Cluster != nil })
 }
 
 // listProblems returns all current problems. The result is never nil.

@@ -52,23 +52,25 @@ func (c *controller) setupRouting() error {
 	}
 	c.pipeline, err = pipeline.New(pipeline.Config{
 		Graph: graph, Cache: c.cache, Store: c.platform.quarantine, Provisioner: c.platform.provisioner,
-		Statuses: statusFanout{c.statuses, c.exportHealth},
+		Statuses: statusFanout{c.statuses, c.exportHealth, c.events},
 		Recorder: recorderFanout{c.propagation, c.events},
 		Tracer:   c.cfg.Telemetry.Tracer(pipelineTracer), Log: c.cfg.Log,
 	})
 	return err
 }
 
-// statusFanout also passes statuses to the export health engine.
+// statusFanout also passes statuses to the export health engine and the Event reporter.
 type statusFanout struct {
 	pipeline.Statuses
 	exportHealth *exporthealth.Engine
+	events       *events.Reporter
 }
 
 // Update implements [pipeline.Statuses].
 func (f statusFanout) Update(statuses []routing.Status) {
 	f.Statuses.Update(statuses)
 	f.exportHealth.Update(statuses)
+	f.events.UpdateIngresses(statuses)
 }
 
 // recorderFanout also passes quarantined objects and Services over the mesh quota to the Event reporter.

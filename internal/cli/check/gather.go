@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -61,9 +62,12 @@ func (g *gatherer) findController(ctx context.Context) error {
 	switch {
 	case d.value != nil:
 		g.settings, g.installed = settingsOf(g.namespace, &d.value.Spec.Template.Spec), true
+		chart := d.value.Labels["helm.sh/chart"]
+		g.withoutIngress = strings.HasPrefix(chart, "aether-0.1.") || strings.HasPrefix(chart, "aether-0.2.")
 	case d.err != nil && len(pods) > 0:
 		newest := slices.MaxFunc(pods, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 		g.settings, g.installed = settingsOf(g.namespace, &newest.Spec), true
+		g.withoutIngress = true // pods do not have the chart's version
 	case d.err != nil:
 		return fmt.Errorf("found no controller pods, and %w", d.err)
 	}

@@ -76,6 +76,9 @@ func clusterPermissions(s settings) []permission {
 	if !s.legacy {
 		r.allow("list", "clusterrolebindings.rbac.authorization.k8s.io")
 	}
+	if !s.withoutIngress {
+		r.allow("list watch", "ingressclasses.networking.k8s.io")
+	}
 	if s.patchesWebhook {
 		r.allow("list watch patch", "validatingwebhookconfigurations.admissionregistration.k8s.io:"+s.webhookConfiguration())
 	}
@@ -124,11 +127,14 @@ func watchedPermissions(s settings, namespace string) []permission {
 		if s.legacy && (d.IsRoute() && d.Optional || routing.IsRoutePolicy(d.Kind) || d.Kind == object.AccessPolicy) { // the released version does not read them
 			continue
 		}
+		if s.withoutIngress && (d.Kind == object.Ingress || d.Kind == object.IngressParameters) {
+			continue
+		}
 		resource := d.Resource.GroupResource().String()
-		if d.Kind != object.Namespace && d.Kind != object.GatewayClass {
+		if d.Kind.Namespaced() {
 			r.allow("list watch", resource)
 		}
-		if d.IsRoute() || d.IsPolicy() || d.Kind == object.Gateway || d.Kind == object.ListenerSet || d.Kind == object.MeshConfig || d.Kind == object.AccessPolicy {
+		if d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.Gateway, object.ListenerSet, object.MeshConfig, object.AccessPolicy, object.Ingress}, d.Kind) {
 			r.allow("update", resource+"/status")
 		}
 	}

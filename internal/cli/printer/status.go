@@ -12,6 +12,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/routing/report"
 )
 
 // Gateway is a Gateway status that can be printed on one line.
@@ -165,9 +166,32 @@ func UnknownFields(d inspect.StatusDocument) []string {
 	return out
 }
 
+// isNote reports whether a condition only says that settings of an Ingress have no effect, or another effect than
+// with the dialect's own controller. The Ingress is served, so that is not a problem.
+func isNote(c metav1.Condition) bool {
+	return c.Reason == report.ReasonSettingIgnored || c.Reason == report.ReasonBehaviorDiffers
+}
+
+// Notes returns one line for each condition of an Ingress that is worth knowing but is not among its [Problems].
+func Notes(d inspect.StatusDocument) []string {
+	if d.Kind != "Ingress" {
+		return nil
+	}
+	parts, _ := Parts(d) // Problems reports the error
+	var out []string
+	for _, p := range parts {
+		for _, c := range p.Conditions {
+			if isNote(c) {
+				out = append(out, c.Reason+": "+c.Message)
+			}
+		}
+	}
+	return out
+}
+
 // Problems returns one line for each unhealthy condition in a status. It omits duplicates and
 // conditions that only result from a more specific one, but notes when a listener is not served. It
-// also omits UnknownFields and TelemetryDelivered, which are reported separately.
+// also omits [Notes], UnknownFields and TelemetryDelivered, which are reported separately.
 func Problems(d inspect.StatusDocument) []string {
 	parts, err := Parts(d)
 	if err != nil {
@@ -175,7 +199,7 @@ func Problems(d inspect.StatusDocument) []string {
 	}
 	bad := func(p ConditionGroup) []metav1.Condition {
 		return slices.DeleteFunc(slices.Clone(p.Conditions), func(c metav1.Condition) bool {
-			return c.Status == healthyStatus(c.Type) || c.Type == configv1.MeshConfigUnknownFields || c.Type == configv1.MeshConfigTelemetryDelivered
+			return c.Status == healthyStatus(c.Type) || isNote(c) || c.Type == configv1.MeshConfigUnknownFields || c.Type == configv1.MeshConfigTelemetryDelivered
 		})
 	}
 	inListeners := map[string]bool{} // condition types that a listener reports in more detail than its Gateway
@@ -227,6 +251,9 @@ func NoEffectReason(object string, parents []string) string {
 	}
 	if strings.HasPrefix(object, "ListenerSet/") {
 		return "has no effect: its parentRef does not refer to a Gateway managed by Aether"
+	}
+	if strings.HasPrefix(object, "Ingress/") {
+		return "has no effect: no IngressClass with the controller " + configv1.IngressControllerName + " serves its class"
 	}
 	reason := "has no effect: none of its parentRefs refers to a Gateway managed by Aether"
 	if len(parents) > 0 {

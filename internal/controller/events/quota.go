@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// quotaPeriod is the time after which an Event about the mesh quota is repeated. Kubernetes deletes Events
-	// after an hour.
-	quotaPeriod = 30 * time.Minute
-	// maxQuotaEvents limits those Events per namespace and period, so that they cannot crowd out others.
+	// repeatPeriod is the time after which an Event about the mesh quota or an Ingress is repeated. Kubernetes
+	// deletes Events after an hour.
+	repeatPeriod = 30 * time.Minute
+	// maxQuotaEvents limits the Events about the mesh quota per namespace and period, so that they cannot crowd out others.
 	maxQuotaEvents = 20
 )
 

@@ -22,10 +22,10 @@ func TestMeshQuotaIsReportedWhileItIsExceeded(t *testing.T) {
 		expect("Warning MeshQuotaExceeded too large")
 		r.SetQuarantined(nil)
 		expect()
-		time.Sleep(quotaPeriod)
+		time.Sleep(repeatPeriod)
 		expect("Warning MeshQuotaExceeded too large")
 		r.UpdateOverQuota(map[object.Key]string{k: ""})
-		time.Sleep(quotaPeriod)
+		time.Sleep(repeatPeriod)
 		expect()
 	})
 }

@@ -1,6 +1,6 @@
 // Package events decides which Kubernetes Events the controller emits: for quarantined routes,
-// invalid Aether objects, Services over the mesh quota and rejected bootstrap requests. Package
-// kube/event rate-limits and writes them.
+// invalid Aether objects, problems of Ingresses, Services over the mesh quota and rejected bootstrap
+// requests. Package kube/event rate-limits and writes them.
 package events
 
 import (
@@ -52,6 +52,7 @@ type Reporter struct {
 	quarantined map[object.Key]string // replaced, never modified
 	invalid     map[object.Key]invalidObject
 	overQuota   map[object.Key]string
+	ingresses   ingresses
 }
 
 // invalidObject identifies the stored version of an object and says why it failed validation.
@@ -65,7 +66,10 @@ func New(c Config) *Reporter {
 	if c.Record == nil {
 		c.Record = func(event.Event) {}
 	}
-	return &Reporter{c: c, wake: run.NewSignal(), invalid: map[object.Key]invalidObject{}, overQuota: map[object.Key]string{}}
+	return &Reporter{
+		c: c, wake: run.NewSignal(), invalid: map[object.Key]invalidObject{}, overQuota: map[object.Key]string{},
+		ingresses: ingresses{wake: run.NewSignal(), warnings: map[object.Key]*ingressWarnings{}},
+	}
 }
 
 // Warn emits a Warning Event about an object.
@@ -98,12 +102,12 @@ func (r *Reporter) SetQuarantined(messages map[object.Key]string) {
 	r.wake.Send()
 }
 
-// Observe tracks which MeshConfigs and GatewayParameters are invalid.
+// Observe tracks which MeshConfigs, GatewayParameters and IngressParameters are invalid.
 func (r *Reporter) Observe(changes []object.Change) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range changes {
-		if c.Key.Kind != object.MeshConfig && c.Key.Kind != object.GatewayParameters {
+		if c.Key.Kind != object.MeshConfig && c.Key.Kind != object.GatewayParameters && c.Key.Kind != object.IngressParameters {
 			continue
 		}
 		if c.Rejection == "" {
@@ -122,7 +126,7 @@ func (r *Reporter) Observe(changes []object.Change) {
 func (r *Reporter) Run(ctx context.Context) error {
 	var lastQuarantined map[object.Key]string
 	var lastInvalid map[object.Key]invalidObject
-	reported, period := map[string][]string{}, time.NewTicker(quotaPeriod)
+	reported, period := map[string][]string{}, time.NewTicker(repeatPeriod)
 	defer period.Stop()
 	for {
 		r.mu.Lock()

@@ -432,7 +432,7 @@ func (p *Pipeline) syncQuarantine() {
 	messages := make(map[object.Key]string, len(entries))
 	for k, v := range entries {
 		p.held[k] = v.Fallback
-		messages[k] = quarantineMessage(k, v)
+		messages[k] = quarantineMessage(k, v, p.objects[k])
 		if _, known := p.messages[k]; !known {
 			p.c.Log.Warn("object quarantined: Envoy rejected its configuration", logkey.Object, k.String(), logkey.Resource, v.Resource.String(), logkey.Reason, v.Detail)
 		}
@@ -448,8 +448,8 @@ func (p *Pipeline) syncQuarantine() {
 	}
 }
 
-// quarantineMessage returns the status message for a quarantined object.
-func quarantineMessage(k object.Key, v quarantine.Entry) string {
+// quarantineMessage returns the status message for a quarantined object, whose newest version may be nil.
+func quarantineMessage(k object.Key, v quarantine.Entry, newest object.Object) string {
 	effect := "an earlier version, which Envoy accepts, stays in effect"
 	switch kind, _ := routing.Describe(k.Kind); {
 	case kind.FailClosed:
@@ -459,8 +459,12 @@ func quarantineMessage(k object.Key, v quarantine.Entry) string {
 		if len(kind.Essential) > 0 {
 			effect += ", and requests to its targets fail if it sets one of " + strings.Join(kind.Essential, ", ")
 		}
+	case v.Fallback == nil && k.Kind == object.Ingress:
+		effect = "the Ingress is not served, because it has no last known good version"
 	case v.Fallback == nil:
 		effect = "the route is not served, because it has no last known good version"
+	case k.Kind == object.Ingress && newest != nil && !maps.Equal(newest.GetAnnotations(), v.Fallback.GetAnnotations()):
+		effect = "the paths of the Ingress answer 503, because its last known good version has other annotations"
 	}
 	return effect + "; Envoy rejected this version: " + v.Detail
 }

@@ -133,10 +133,10 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 // Aether's GatewayClasses.
 func candidate(k object.Kind) bool {
 	kind, _ := routing.Describe(k)
-	return k == object.Gateway || k == object.ListenerSet || kind.IsRoute()
+	return k == object.Gateway || k == object.ListenerSet || k == object.Ingress || kind.IsRoute()
 }
 
-// Candidates returns the existing Gateways, ListenerSets and routes, in no particular order. A candidate
+// Candidates returns the existing Gateways, ListenerSets, routes and Ingresses, in no particular order. A candidate
 // without a status is not attached to one of Aether's GatewayClasses and has no effect.
 func (l *Log) Candidates() []object.Key {
 	l.mu.Lock()

@@ -161,11 +161,11 @@ func IsShared(r *resource.Resource) bool {
 	return slices.ContainsFunc(r.Origin, func(k object.Key) bool { return k.Kind == object.Service && k.Namespace != routes[0].Namespace })
 }
 
-// routesOf returns the routes of any kind that contribute to r and, if r is a route scope, their policies.
+// routesOf returns the Ingresses and routes that contribute to r and, if r is a route scope, their policies.
 func routesOf(r *resource.Resource) []object.Key {
 	var routes []object.Key
 	for _, k := range r.Origin {
-		if kind, _ := routing.Describe(k.Kind); kind.IsRoute() || r.TypeURL == envoy.ScopedRouteType && routing.IsRoutePolicy(k.Kind) {
+		if kind, _ := routing.Describe(k.Kind); kind.IsRoute() || k.Kind == object.Ingress || r.TypeURL == envoy.ScopedRouteType && routing.IsRoutePolicy(k.Kind) {
 			routes = append(routes, k)
 		}
 	}

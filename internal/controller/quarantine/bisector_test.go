@@ -553,7 +553,7 @@ func TestExactlyTheRouteKindsAreSuspects(t *testing.T) {
 	for _, kind := range routing.Kinds() {
 		k := object.Key{Kind: kind.Kind, Namespace: "default", Name: "web"}
 		r.Origin = append(r.Origin, k)
-		if kind.IsRoute() {
+		if kind.IsRoute() || kind.Kind == object.Ingress {
 			want[k] = nil
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 
+	networkingv1 "k8s.io/api/networking/v1"
+
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 )
@@ -16,8 +18,8 @@ type Entry struct {
 	Detail   string        // Envoy's error message
 }
 
-// Content is the SHA-256 hash of an object without its metadata and status. The zero value stands for
-// a missing object.
+// Content is the SHA-256 hash of an object without its metadata and status. It includes the annotations
+// of an Ingress. The zero value stands for a missing object.
 type Content [sha256.Size]byte
 
 // ContentOf returns the content hash of o, which may be nil.
@@ -35,6 +37,11 @@ func ContentOf(o object.Object) Content {
 	}
 	for _, name := range []string{"apiVersion", "kind", "metadata", "status"} {
 		delete(fields, name)
+	}
+	if _, is := o.(*networkingv1.Ingress); is && len(o.GetAnnotations()) > 0 {
+		if fields["annotations"], err = json.Marshal(o.GetAnnotations()); err != nil {
+			return Content{}
+		}
 	}
 	text, err = json.Marshal(fields)
 	if err != nil {

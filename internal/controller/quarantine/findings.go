@@ -1,6 +1,8 @@
 package quarantine
 
 import (
+	"k8s.io/apimachinery/pkg/util/resourceversion"
+
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 )
@@ -17,7 +19,7 @@ type Findings struct {
 // a bisection of the affected resource, which restarts if proxies still reject the resource.
 func (c *Bisector) Adopt(entries map[object.Key]Entry) (changed bool) {
 	for k, theirs := range entries {
-		if ours, known := c.entries[k]; known && theirs.generation() <= ours.generation() {
+		if ours, known := c.entries[k]; known && !theirs.newerThan(ours, k.Kind) {
 			continue
 		}
 		if o := c.newest(k); o == nil || ContentOf(o) != theirs.Content {
@@ -29,6 +31,16 @@ func (c *Bisector) Adopt(entries map[object.Key]Entry) (changed bool) {
 		}
 	}
 	return changed
+}
+
+// newerThan reports whether e has the newer fallback. Versions of an Ingress that differ only in their annotations
+// have the same generation.
+func (e Entry) newerThan(o Entry, kind object.Kind) bool {
+	if kind != object.Ingress || e.Fallback == nil || e.generation() != o.generation() {
+		return e.generation() > o.generation()
+	}
+	order, err := resourceversion.CompareResourceVersion(e.Fallback.GetResourceVersion(), o.Fallback.GetResourceVersion())
+	return err == nil && order > 0
 }
 
 // generation returns the generation of the fallback version, or -1 if there is none.

@@ -15,6 +15,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/routing/report"
 )
 
 // put replaces the condition of the same type, or appends it.
@@ -60,6 +61,8 @@ func conditionLists(status any) map[string]*[]metav1.Condition {
 		for i := range v.Parents {
 			out[routePath(i)] = &v.Parents[i].Conditions
 		}
+	case *report.IngressStatus:
+		return conditionLists(&v.RouteStatus)
 	case *gatewayv1.PolicyStatus:
 		for i := range v.Ancestors {
 			out[ancestorPath(v.Ancestors[i].AncestorRef)] = &v.Ancestors[i].Conditions

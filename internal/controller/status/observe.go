@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/report"
 )
 
 // Condition types and reasons that depend on the state of proxies. The Gateway API defines no
@@ -79,6 +80,9 @@ func (in *inputs) compute(proxies Observer, now time.Time) (*Document, phase) {
 		d.Status, p = next, in.observeListeners(proxies, conditionLists(next))
 	case *gatewayv1.RouteStatus:
 		next := copyConditions(v)
+		d.Status, p = next, in.observeRoute(proxies, next.Parents)
+	case *report.IngressStatus:
+		next := &report.IngressStatus{LoadBalancer: v.LoadBalancer, RouteStatus: *copyConditions(&v.RouteStatus)}
 		d.Status, p = next, in.observeRoute(proxies, next.Parents)
 	case *configv1.MeshConfigStatus:
 		next, r := v.DeepCopy(), in.rollout

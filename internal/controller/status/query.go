@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/report"
 )
 
 // Documents returns the latest statuses sorted by key, including those not yet written.
@@ -32,9 +33,12 @@ func (e *Engine) documents(entries iter.Seq[*entry]) []Document {
 	return out
 }
 
-// isHealthyRoute reports whether d is the status of a route with only the usual conditions, all true.
+// isHealthyRoute reports whether d is the status of a route or Ingress with only the usual conditions, all true.
 func isHealthyRoute(d *Document) bool {
 	route, ok := d.Status.(*gatewayv1.RouteStatus)
+	if ingress, is := d.Status.(*report.IngressStatus); is {
+		route, ok = &ingress.RouteStatus, true
+	}
 	if !ok {
 		return false
 	}

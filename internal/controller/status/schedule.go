@@ -17,7 +17,7 @@ type priority uint8
 
 const (
 	priorityDirect   priority = iota // Gateways, their classes and ListenerSets, and recently edited MeshConfigs
-	priorityBulk                     // routes and policies, of which there can be thousands
+	priorityBulk                     // routes, Ingresses and policies, of which there can be thousands
 	priorityIndirect                 // MeshConfigs affected by an inherited edit or a lagging proxy
 	priorityMinor                    // MeshConfigs where only proxy counts or minor conditions changed
 )
@@ -38,7 +38,7 @@ const headStart = 10 * time.Second
 // isBulk reports whether a kind has priorityBulk.
 func isBulk(k object.Kind) bool {
 	kind, _ := routing.Describe(k)
-	return kind.IsRoute() || kind.IsPolicy()
+	return kind.IsRoute() || kind.IsPolicy() || k == object.Ingress
 }
 
 // statusesPerWait is the number of statuses in one update that Config.RolloutWait allows for.

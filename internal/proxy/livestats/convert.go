@@ -73,26 +73,32 @@ func (t tags) flow() inspect.Flow {
 	return f
 }
 
-// parseRoute parses [grpc:]namespace/name/rule/match. The names of Aether's own routes have fewer parts,
+// parseRoute parses [grpc:|ingress:]namespace/name/rule/match. The names of Aether's own routes have fewer parts,
 // or contain "|".
 func parseRoute(text string) (kind, name string) {
 	text, grpc := strings.CutPrefix(text, "grpc:")
+	text, ingress := strings.CutPrefix(text, "ingress:")
 	parts := strings.Split(text, "/")
 	switch {
 	case len(parts) < 4 || strings.Contains(text, "|"):
 		return "", ""
+	case ingress:
+		return "Ingress", parts[0] + "/" + parts[1]
 	case grpc:
 		return "GRPCRoute", parts[0] + "/" + parts[1]
 	}
 	return "HTTPRoute", parts[0] + "/" + parts[1]
 }
 
-// parseCluster parses [tcp/]namespace/name/port[/h2|/tcp|/tls][/retry][@gateway][~policy]. It reads from the end, because a
-// namespace can be named "tcp".
+// parseCluster parses [tcp/]namespace/name/port[/h2|/tcp|/tls][/unverified][/lookup][/retry][@gateway][~policy]. It reads
+// from the end, because a namespace can be named "tcp".
 func parseCluster(text string) (service string, port uint16) {
 	text, _, _ = strings.Cut(text, "~")
 	text, _, _ = strings.Cut(text, "@")
-	parts := strings.Split(strings.TrimSuffix(text, "/retry"), "/")
+	for _, option := range []string{"/retry", "/lookup", "/unverified"} {
+		text = strings.TrimSuffix(text, option)
+	}
+	parts := strings.Split(text, "/")
 	if last := len(parts) - 1; slices.Contains([]string{"h2", "tcp", "tls"}, parts[last]) {
 		parts = parts[:last]
 	}

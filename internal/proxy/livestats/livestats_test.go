@@ -90,6 +90,7 @@ func TestNamesAreParsed(t *testing.T) {
 	for _, c := range []struct{ route, cluster, want string }{
 		{"shop/a.b/0/1", "shop/cart/80", "HTTPRoute shop/a.b shop/cart 80"},
 		{"grpc:shop/rpc/list/0/preflight", "shop/cart/80/h2@edge/web", "GRPCRoute shop/rpc shop/cart 80"},
+		{"ingress:shop/web/0.1/0", "shop/cart/80/h2/unverified/retry~shop/ingress:web", "Ingress shop/web shop/cart 80"},
 		{"default", "tcp/cart/80", "  tcp/cart 80"},
 		{"", "tcp/tcp/db/5432", "  tcp/db 5432"},
 		{"edge/web/set/https|*|404", "pods", "   0"},

@@ -39,7 +39,7 @@ func NewDecoder(crds *crd.Validator) *Decoder { return &Decoder{crds: crds} }
 // Admitted is the result of decoding a document.
 type Admitted struct {
 	Object   object.Object // nil if the document is rejected or ignored
-	Content  [32]byte      // hash without metadata; the generation increases when it changes
+	Content  [32]byte      // hash without metadata, except for the annotations of an Ingress; the generation increases when it changes
 	Whole    [32]byte      // hash including metadata
 	Findings []Finding
 }
@@ -405,6 +405,9 @@ func (r *decoding) finish(meta *metav1.ObjectMeta) {
 	// Older served versions have the same fields, so they are normalized to the current one.
 	r.Object.GetObjectKind().SetGroupVersionKind(r.kind.gvk())
 	delete(r.doc.content, "apiVersion")
+	if r.kind.Kind == object.Ingress && len(meta.Annotations) > 0 { // they are configuration, so a status must show which version it describes
+		r.doc.content["annotations"] = meta.Annotations
+	}
 	content, err := marshal(r.doc.content)
 	if err != nil {
 		r.reject("", err.Error())

@@ -111,6 +111,9 @@ func TestGoldens(t *testing.T) {
 // Invalid values fail at render time with a message that names the value.
 func TestInvalidValuesAreRejected(t *testing.T) {
 	for value, message := range map[string]string{
+		"ingress.dialect=nginx":                              "at '/ingress/dialect'",
+		"ingress.defaultAnnotations.ssl-redirect=false":      "at '/ingress/defaultAnnotations/ssl-redirect': got boolean, want string",
+		"ingress.enabled=true,ingress.commonSnippet=x":       "ingress.commonSnippet has no effect in the dialect Standard",
 		"discovry.port=1":                                    "'discovry' not allowed",
 		"discovery.prt=1":                                    "at '/discovery': additional properties 'prt' not allowed",
 		"discovery.port=high":                                "at '/discovery/port': got string, want integer",
@@ -202,6 +205,20 @@ func TestMissingNewerValuesUseDefaults(t *testing.T) {
 	}
 	const mesh = "webhook.certificate=self,mesh.enabled=true" // Helm's certificate differs between renderings
 	if diff := cmp.Diff(render(t, "--set", mesh), render(t, "--set", mesh+",mesh.probeSources=null,mesh.cni.netnsDir=null,mesh.excludedRuntimeClasses=null")); diff != "" {
+		t.Errorf("-default +older values:\n%s", diff)
+	}
+}
+
+func TestIngressGateway(t *testing.T) {
+	const own = "webhook.certificate=self,ingress.enabled=true,ingress.defaultCertificate=wildcard"
+	plain := render(t, "--set", own)
+	if !strings.Contains(plain, `kind: Secret, name: "wildcard"`) || strings.Contains(plain, "self-signed") || strings.Contains(plain, "allowedListeners") {
+		t.Errorf("want a Gateway with the given Secret and without allowedListeners:\n%s", plain)
+	}
+	if !strings.Contains(render(t, "--set", own, "--api-versions", "gateway.networking.k8s.io/v1/ListenerSet"), "allowedListeners") {
+		t.Error("the Gateway does not allow ListenerSets in a cluster that has them")
+	}
+	if diff := cmp.Diff(plain, render(t, "--set", own+",ingress.className=null,ingress.dialect=null,ingress.publishStatus=null,ingress.gatewayParameters=null")); diff != "" {
 		t.Errorf("-default +older values:\n%s", diff)
 	}
 }

@@ -37,7 +37,7 @@ func (t *problemTracker) update(a statusResponse) []statusChange {
 	for _, d := range a.docs {
 		name := printer.ObjectName(d)
 		exists[name] = true
-		if list := printer.Problems(d); len(list) > 0 {
+		if list := append(printer.Problems(d), printer.Notes(d)...); len(list) > 0 {
 			now[name], detail[name] = strings.Join(list, "; "), d.Status
 		}
 	}

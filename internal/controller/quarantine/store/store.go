@@ -128,8 +128,8 @@ func (e entry) decode() (object.Key, quarantine.Entry, error) {
 		return k, v, nil
 	}
 	kind, _ := routing.Describe(k.Kind)
-	if !kind.IsRoute() && !routing.IsRoutePolicy(k.Kind) {
-		return fail(errors.New("only routes and their policies can be quarantined"))
+	if !kind.IsRoute() && k.Kind != object.Ingress && !routing.IsRoutePolicy(k.Kind) {
+		return fail(errors.New("only Ingresses, routes and their policies can be quarantined"))
 	}
 	o := kind.New()
 	if err := json.Unmarshal(e.Fallback, o); err != nil {

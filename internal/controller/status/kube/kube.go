@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/report"
 )
 
 const (
@@ -48,11 +49,12 @@ type Sink struct {
 	managers   []string // the current field manager, then the former one
 	kinds      map[reflect.Type]object.Descriptor
 	clients    map[object.Kind][]rest.Interface // one per readable API version, best first
+	addresses  storedAddresses
 }
 
 // hasStatus reports whether Aether writes the status of a kind.
 func hasStatus(d object.Descriptor) bool {
-	return d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig, object.AccessPolicy}, d.Kind)
+	return d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig, object.AccessPolicy, object.Ingress}, d.Kind)
 }
 
 // describe finds a descriptor by Go type, because decoded objects have an empty TypeMeta.
@@ -70,6 +72,7 @@ func New(c Config) (*Sink, error) {
 		return nil, errors.New("the status sink requires a client configuration, a controller name and a field manager")
 	}
 	s := &Sink{controller: gatewayv1.GatewayController(c.ControllerName), managers: []string{c.FieldManager}, kinds: map[reflect.Type]object.Descriptor{}, clients: map[object.Kind][]rest.Interface{}}
+	s.addresses.byKey = map[object.Key]storedAddress{}
 	if c.FormerFieldManager != "" {
 		s.managers = append(s.managers, c.FormerFieldManager)
 	}
@@ -99,12 +102,22 @@ func newClient(config *rest.Config, kind object.Descriptor, version string) (res
 	c.APIPath, c.GroupVersion = "/apis", &gv
 	c.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	c.Timeout = callTimeout
+	if kind.Kind == object.Ingress {
+		c.QPS, c.Burst, c.RateLimiter = ingressQPS, ingressBurst, nil
+	}
 	return rest.RESTClientFor(c)
 }
 
 // Write merges d into the object's status and reports whether an update was needed. It does nothing if
 // the object was deleted or recreated, or if its status already describes a newer generation.
 func (s *Sink) Write(ctx context.Context, d status.Document) (wrote bool, err error) {
+	if v, is := d.Status.(*report.IngressStatus); is {
+		return s.writeIngress(ctx, d, v)
+	}
+	return s.write(ctx, d)
+}
+
+func (s *Sink) write(ctx context.Context, d status.Document) (wrote bool, err error) {
 	return s.change(ctx, d.Key, d.UID, cached, func(o object.Object) error {
 		if d.UID != "" && o.GetUID() != d.UID || s.observedGeneration(o) > d.Generation && o.GetGeneration() > d.Generation {
 			return nil
@@ -116,7 +129,7 @@ func (s *Sink) Write(ctx context.Context, d status.Document) (wrote bool, err er
 // Remove removes Aether's part of the object's status. An empty UID means that the object was deleted,
 // so there is nothing to do. It reads the latest object, because a cached one may lack the last write.
 func (s *Sink) Remove(ctx context.Context, k object.Key, uid types.UID) error {
-	if uid == "" {
+	if uid == "" || k.Kind == object.Ingress { // an Ingress keeps its addresses
 		return nil
 	}
 	_, err := s.change(ctx, k, uid, latest, func(o object.Object) error {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -13,6 +14,7 @@ import (
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/report"
 )
 
 // Matches reports whether Aether's part of the object's status matches d. It does not modify o.
@@ -87,6 +89,8 @@ func (s *Sink) merge(o object.Object, d status.Document) error {
 	case *gatewayv1.RouteStatus:
 		stored := s.describe(o).RouteStatus(o)
 		stored.Parents = mergeEntries(s, stored.Parents, v.Parents, maxParents, parent)
+	case *report.IngressStatus:
+		mergeIngress(o.(*networkingv1.Ingress), v)
 	case *gatewayv1.PolicyStatus:
 		stored := s.describe(o).PolicyStatus(o)
 		stored.Ancestors = mergeEntries(s, stored.Ancestors, v.Ancestors, maxAncestors, ancestor)

@@ -1,0 +1,24 @@
+package check
+
+import (
+	"slices"
+	"testing"
+
+	"aether.io/aether/internal/identity/svid"
+)
+
+func TestIngressPermissionsFollowTheChartsVersion(t *testing.T) {
+	current := plannedSettings("system", Plan{WatchNamespaces: []string{"shop"}})
+	older := current
+	older.withoutIngress = true
+	for _, p := range []permission{
+		{account: svid.ControllerAccount, verb: "watch", resource: "ingressclasses.networking.k8s.io"},
+		{account: svid.ControllerAccount, namespace: "system", verb: "watch", resource: "ingresses.networking.k8s.io"},
+		{account: svid.ControllerAccount, namespace: "system", verb: "update", resource: "ingresses.networking.k8s.io/status"},
+		{account: svid.ControllerAccount, namespace: "system", verb: "list", resource: "ingressparameters.config.aether.io"},
+	} {
+		if !slices.Contains(releasePermissions(current), p) || slices.Contains(releasePermissions(older), p) {
+			t.Errorf("only the current chart must need %+v", p)
+		}
+	}
+}

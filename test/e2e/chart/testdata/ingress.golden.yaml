@@ -1,0 +1,960 @@
+---
+# Source: aether/templates/poddisruptionbudgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  maxUnavailable: 1
+  # An unready pod must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: controller
+---
+# Source: aether/templates/poddisruptionbudgets.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: coxswain-shared-proxy
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: shared-proxy
+spec:
+  maxUnavailable: 1
+  # An unready pod must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: shared-proxy
+
+---
+# Source: aether/templates/serviceaccounts.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+automountServiceAccountToken: false
+---
+# Source: aether/templates/serviceaccounts.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: coxswain-shared-proxy
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: shared-proxy
+automountServiceAccountToken: false
+
+---
+# Source: aether/templates/ingress.yaml
+apiVersion: v1
+kind: Secret
+metadata:
+  name: aether-ingress-self-signed
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: ingress
+type: kubernetes.io/tls
+data:
+  tls.crt: MADE
+  tls.key: MADE
+---
+# Source: aether/templates/proxy-template.yaml
+# The pod template for dedicated proxies. The controller adds each Gateway's settings.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: aether-proxy-template
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+data:
+  pod.yaml: |
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+      annotations:
+        config.aether.io/min-ready-seconds: "0"
+        config.aether.io/workers-from-cpu: "true"
+    spec:
+      serviceAccountName: coxswain-shared-proxy
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        - name: aether-proxy
+          image: "aether.io/aether-proxy:0.3.0"
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          args:
+            - --scope=shared
+            - --proxy-id=$(POD_NAME)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
+            - --discovery-bootstrap-endpoint=https://coxswain-controller-discovery.aether-system.svc:50052
+            - --discovery-trust-domain=cluster.local
+            - --discovery-server-id=spiffe://cluster.local/ns/aether-system/sa/aether-controller
+            - --discovery-sa-token-path=/var/run/secrets/coxswain/discovery-token/token
+            - --discovery-ca-bundle-path=/var/run/secrets/coxswain/trust-bundle/ca.crt
+            - --xds-socket=/var/run/aether/xds.sock
+            - --envoy-admin-socket=/var/run/aether/admin.sock
+            - --envoy-bootstrap=/var/run/aether/envoy.json
+            - --envoy-probe-bind-address=[$(POD_IP)]:8084
+            - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            - --pod-ips=$(POD_IPS)
+            - --last-good-dir=/var/run/aether/last-good
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --drain-socket=/var/run/aether/drain.sock
+            - --drain-delay=5s
+            - --drain-timeout=45s
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+            - name: POD_IPS
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIPs}}
+            # Without a limit, this is the node's allocatable memory.
+            - name: ENVOY_MEMORY_LIMIT
+              valueFrom: {resourceFieldRef: {containerName: envoy, resource: limits.memory, divisor: "1"}}
+          ports:
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+          startupProbe:
+            httpGet: {path: /startz, port: health}
+            periodSeconds: 1
+            failureThreshold: 60
+          readinessProbe:
+            httpGet: {path: /servingz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-proxy, drain, --drain-socket=/var/run/aether/drain.sock, --timeout=60s]}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+            - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
+            - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+      containers:
+        - name: envoy
+          image: "docker.io/envoyproxy/envoy:v1.40.0"
+          imagePullPolicy: IfNotPresent
+          command:
+            - envoy
+            - --config-path
+            - /var/run/aether/envoy.json
+            - --log-level
+            - "warning"
+            - --concurrency
+            - "2"
+            - --disable-hot-restart
+            - --log-format-escaped
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+          ports:
+            - {name: envoy-probe, containerPort: 8084}
+          startupProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 1
+            timeoutSeconds: 10
+            failureThreshold: 2147483647
+          livenessProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 1
+          readinessProbe:
+            httpGet: {path: /servingz, port: 8082}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+      volumes:
+        - name: run
+          emptyDir: {medium: Memory}
+        - name: discovery-token
+          projected:
+            sources:
+              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+        - name: trust-bundle
+          configMap: {name: coxswain-discovery-trust}
+
+---
+# Source: aether/templates/controller-rbac.yaml
+# The controller's cluster-wide permissions: a Gateway can reference objects in any namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: aether-controller:aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+rules:
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get, list, watch]
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [get, list, watch]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingressclasses]
+    verbs: [get, list, watch]
+  # Set a finalizer on a GatewayClass that is in use.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gatewayclasses]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gatewayclasses/status]
+    verbs: [update]
+  # Authenticate proxies.
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
+  # Find other releases and verify their Leases.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    verbs: [list]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [list]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+  - apiGroups: [config.aether.io]
+    resources: [authpolicies, trafficpolicies]
+    verbs: [get, list, watch]
+  - apiGroups: [config.aether.io]
+    resources: [authpolicies/status, trafficpolicies/status]
+    verbs: [update]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [backendtlspolicies/status, httproutes/status, grpcroutes/status, tlsroutes/status, tcproutes/status, udproutes/status]
+    verbs: [update]
+  - apiGroups: [""]
+    resources: [services, secrets, configmaps]
+    verbs: [get, list, watch]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gateways, listenersets, referencegrants]
+    verbs: [get, list, watch]
+  - apiGroups: [config.aether.io]
+    resources: [accesspolicies, gatewayparameters, ingressparameters, meshconfigs]
+    verbs: [get, list, watch]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [get, list, watch]
+  # Write status and Events.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gateways/status, listenersets/status]
+    verbs: [update]
+  - apiGroups: [config.aether.io]
+    resources: [accesspolicies/status, meshconfigs/status]
+    verbs: [update]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses/status]
+    verbs: [update]
+  - apiGroups: ["", events.k8s.io]
+    resources: [events]
+    verbs: [create, patch]
+  # Find proxy pods.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list, watch]
+  # The trust bundle, in every namespace that has a dedicated Gateway.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [coxswain-discovery-trust]
+    verbs: [create, patch, delete]
+  # The proxies of dedicated Gateways, in the Gateways' namespaces.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [services, serviceaccounts]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [get, list, watch, create, patch, delete]
+  # Some API servers require this for owner references that block deletion.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gateways/finalizers]
+    verbs: [update]
+---
+# Source: aether/templates/controller-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: aether-controller:aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-controller:aether-system"}
+subjects:
+  - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
+---
+# Source: aether/templates/controller-rbac.yaml
+# The controller's permissions in the release namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+rules:
+  # Elect a leader.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [aether-controller]
+    verbs: [get]
+  # Manage the ownership Lease, whose name derives from the release's class and namespaces.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [update, delete]
+  # Persist encrypted last known good objects and quarantine entries.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [aether-last-good, aether-quarantine]
+    verbs: [create, patch, delete]
+  # Write the MeshConfig projection.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [aether-mesh-config]
+    verbs: [create, patch]
+---
+# Source: aether/templates/controller-rbac.yaml
+# The controller creates and rotates the CA Secret only in mode auto.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: aether-controller-ca
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+rules:
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [create]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: ["coxswain-discovery-ca"]
+    verbs: [update]
+---
+# Source: aether/templates/controller-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-controller}
+subjects:
+  - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
+---
+# Source: aether/templates/controller-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: aether-controller-ca
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-controller-ca}
+subjects:
+  - {kind: ServiceAccount, name: aether-controller, namespace: aether-system}
+
+---
+# Source: aether/templates/discovery-service.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: coxswain-controller-discovery
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  selector:
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+  ports:
+    - {name: stream, port: 50051, targetPort: stream}
+    - {name: bootstrap, port: 50052, targetPort: bootstrap}
+
+---
+# Source: aether/templates/controller.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: aether-controller
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: controller
+spec:
+  replicas: 2
+  # Start the new pod before stopping the old one, so that proxies can always reach a controller.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: controller
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+        app.kubernetes.io/instance: aether
+        app.kubernetes.io/component: controller
+      annotations:
+        # Restart the controller when the template changes, because it is read only at startup.
+        checksum/proxy-template: 538060b851dfc3fe85eeeeff9e705036c49d4d0ddc758b0cb86a9a7b07ce9a37
+    spec:
+      serviceAccountName: aether-controller
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: controller
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/name: aether
+          matchLabelKeys:
+          - pod-template-hash
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: aether-controller
+          image: "aether.io/aether-controller:0.3.0"
+          imagePullPolicy: IfNotPresent
+          args:
+            - --release-namespace=aether-system
+            - --release-name=aether
+            - --gateway-class=coxswain
+            - --shared-proxy-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=shared-proxy
+            - --proxy-template=/etc/aether/proxy-template/pod.yaml
+            - --bind=0.0.0.0
+            - --access-log=/dev/stdout
+            - --ack-deadline=30s
+            - --shared-proxy-memory=384Mi
+            - --shared-proxy-listeners=2000
+            - --shared-proxy-certificates=4000
+            - --proxy-overlap=5m
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --trace-sample-rate=0.1
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+            - name: AETHER_MEMORY_LIMIT
+              valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: "1"}}
+            - {name: COXSWAIN_DISCOVERY_CA_MODE, value: "auto"}
+            - {name: COXSWAIN_DISCOVERY_CA_SECRET, value: "coxswain-discovery-ca"}
+            - {name: COXSWAIN_DISCOVERY_CA_LIFETIME, value: "87600h"}
+            - {name: COXSWAIN_DISCOVERY_CA_STEP_DEADLINE, value: "24h"}
+            - {name: COXSWAIN_DISCOVERY_CA_BUNDLE_REFRESH, value: "3m"}
+            - {name: COXSWAIN_DISCOVERY_SVID_TTL, value: "24h"}
+            - {name: COXSWAIN_DISCOVERY_TRUST_DOMAIN, value: "cluster.local"}
+            - {name: COXSWAIN_DISCOVERY_PORT, value: "50051"}
+            - {name: COXSWAIN_DISCOVERY_BOOTSTRAP_PORT, value: "50052"}
+          ports:
+            - {name: stream, containerPort: 50051}
+            - {name: bootstrap, containerPort: 50052}
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+          readinessProbe:
+            httpGet: {path: /readyz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: proxy-template, mountPath: /etc/aether/proxy-template, readOnly: true}
+      volumes:
+        - name: proxy-template
+          configMap: {name: aether-proxy-template}
+
+---
+# Source: aether/templates/shared-proxy.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: coxswain-shared-proxy
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: shared-proxy
+spec:
+  replicas: 2
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: aether
+      app.kubernetes.io/instance: aether
+      app.kubernetes.io/component: shared-proxy
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: aether
+        app.kubernetes.io/instance: aether
+        app.kubernetes.io/component: shared-proxy
+    spec:
+      serviceAccountName: coxswain-shared-proxy
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: shared-proxy
+              app.kubernetes.io/instance: aether
+              app.kubernetes.io/name: aether
+          matchLabelKeys:
+          - pod-template-hash
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      initContainers:
+        - name: aether-proxy
+          image: "aether.io/aether-proxy:0.3.0"
+          imagePullPolicy: IfNotPresent
+          restartPolicy: Always
+          args:
+            - --scope=shared
+            - --proxy-id=$(POD_NAME)
+            - --discovery-endpoint=https://coxswain-controller-discovery.aether-system.svc:50051
+            - --discovery-bootstrap-endpoint=https://coxswain-controller-discovery.aether-system.svc:50052
+            - --discovery-trust-domain=cluster.local
+            - --discovery-server-id=spiffe://cluster.local/ns/aether-system/sa/aether-controller
+            - --discovery-sa-token-path=/var/run/secrets/coxswain/discovery-token/token
+            - --discovery-ca-bundle-path=/var/run/secrets/coxswain/trust-bundle/ca.crt
+            - --xds-socket=/var/run/aether/xds.sock
+            - --envoy-admin-socket=/var/run/aether/admin.sock
+            - --envoy-bootstrap=/var/run/aether/envoy.json
+            - --envoy-probe-bind-address=[$(POD_IP)]:8084
+            - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            - --pod-ips=$(POD_IPS)
+            - --last-good-dir=/var/run/aether/last-good
+            - --inspect-port=8083
+            - --metrics-bind-address=:8080
+            - --health-probe-bind-address=:8082
+            - --drain-socket=/var/run/aether/drain.sock
+            - --drain-delay=5s
+            - --drain-timeout=45s
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+            - name: POD_IP
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIP}}
+            - name: POD_IPS
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: status.podIPs}}
+            # Without a limit, this is the node's allocatable memory.
+            - name: ENVOY_MEMORY_LIMIT
+              valueFrom: {resourceFieldRef: {containerName: envoy, resource: limits.memory, divisor: "1"}}
+          ports:
+            - {name: metrics, containerPort: 8080}
+            - {name: health, containerPort: 8082}
+          startupProbe:
+            httpGet: {path: /startz, port: health}
+            periodSeconds: 1
+            failureThreshold: 60
+          readinessProbe:
+            httpGet: {path: /servingz, port: health}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: health}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              exec: {command: [/usr/local/bin/aether-proxy, drain, --drain-socket=/var/run/aether/drain.sock, --timeout=60s]}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+            - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
+            - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+      containers:
+        - name: envoy
+          image: "docker.io/envoyproxy/envoy:v1.40.0"
+          imagePullPolicy: IfNotPresent
+          command:
+            - envoy
+            - --config-path
+            - /var/run/aether/envoy.json
+            - --log-level
+            - "warning"
+            - --concurrency
+            - "2"
+            - --disable-hot-restart
+            - --log-format-escaped
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
+            # Identifies the pod in exported telemetry.
+            - {name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.pod.name=$(POD_NAME),k8s.namespace.name=$(POD_NAMESPACE)"}
+          ports:
+            - {name: envoy-probe, containerPort: 8084}
+          startupProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 1
+            timeoutSeconds: 10
+            failureThreshold: 2147483647
+          livenessProbe:
+            httpGet: {path: /healthz, port: envoy-probe}
+            periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 1
+          readinessProbe:
+            httpGet: {path: /servingz, port: 8082}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          lifecycle:
+            preStop:
+              httpGet: {path: /drained, port: 8082}
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 100m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: run, mountPath: /var/run/aether}
+      volumes:
+        - name: run
+          emptyDir: {medium: Memory}
+        - name: discovery-token
+          projected:
+            sources:
+              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+        - name: trust-bundle
+          configMap: {name: coxswain-discovery-trust}
+
+---
+# Source: aether/templates/ingress.yaml
+apiVersion: networking.k8s.io/v1
+kind: IngressClass
+metadata:
+  name: "aether"
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: ingress
+  annotations: {ingressclass.kubernetes.io/is-default-class: "true"}
+spec:
+  controller: config.aether.io/ingress-controller
+  parameters: {apiGroup: config.aether.io, kind: IngressParameters, scope: Namespace, namespace: "aether-system", name: aether-ingress}
+---
+# Source: aether/templates/serviceaccounts.yaml
+# Each ServiceAccount is an identity on the discovery channel. The proxies have no RBAC permissions.
+---
+# Source: aether/templates/ingress.yaml
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata:
+  name: aether-ingress
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: ingress
+spec:
+  gatewayClassName: coxswain
+  infrastructure:
+    parametersRef: {group: config.aether.io, kind: GatewayParameters, name: aether-ingress}
+  listeners:
+    - name: http
+      port: 80
+      protocol: HTTP
+      allowedRoutes: {namespaces: {from: All}}
+    - name: https
+      port: 443
+      protocol: HTTPS
+      allowedRoutes: {namespaces: {from: All}}
+      tls:
+        mode: Terminate
+        certificateRefs: [{group: "", kind: Secret, name: "aether-ingress-self-signed"}]
+
+---
+# Source: aether/templates/gatewayclass.yaml
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata:
+  name: coxswain
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  controllerName: config.aether.io/gateway-controller
+
+---
+# Source: aether/templates/ingress.yaml
+apiVersion: config.aether.io/v1
+kind: GatewayParameters
+metadata:
+  name: aether-ingress
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: ingress
+spec:
+  clients:
+    trustedHops: 1
+---
+# Source: aether/templates/ingress.yaml
+apiVersion: config.aether.io/v1
+kind: IngressParameters
+metadata:
+  name: aether-ingress
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+    app.kubernetes.io/component: ingress
+spec:
+  additionalClasses:
+  - nginx
+  annotationPrefix: ingress.kubernetes.io
+  commonSnippet: |
+    more_set_headers "X-Frame-Options: DENY";
+  defaultAnnotations:
+    proxy-body-size: "0"
+  defaultBackend:
+    name: errors
+    port: 8080
+  dialect: IngressNginx
+  gatewayRef:
+    name: aether-ingress
+  publishStatus: false
+  serveWithoutClass: true
+  strictTransportSecurity: ""
+---
+# Source: aether/templates/meshconfig.yaml
+apiVersion: config.aether.io/v1
+kind: MeshConfig
+metadata:
+  name: default
+  namespace: aether-system
+  labels:
+    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: aether
+    app.kubernetes.io/instance: aether
+  annotations: {helm.sh/resource-policy: keep}
+spec: {}
