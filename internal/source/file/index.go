@@ -58,7 +58,7 @@ type declaration struct {
 	edited     bool     // edited since its problems were last reported
 	positional bool     // the findings may cite lines
 	salvaged   bool     // good is a stand-in for a policy in a file with a syntax error
-	unreadable string   // the syntax error that hides a change to an Ingress's annotations
+	unreadable string   // the error in the file that hides a change to an Ingress's annotations
 }
 
 // rejections returns the errors of the declaration's manifest, each with its path.
@@ -155,7 +155,7 @@ func (x *index) apply(l loaded, t *touched) bool {
 	f.setForeign(l.documents, t)
 	declarations, documentProblems, incomplete := f.read(l, x.live)
 	if incomplete {
-		declarations = f.retain(declarations)
+		declarations = f.retain(declarations, l.documents)
 	}
 	f.documentProblems = documentProblems
 	x.setDeclarations(f, declarations, t)
@@ -251,7 +251,7 @@ func (f *file) read(l loaded, live map[object.Key]*version) (declarations []*dec
 }
 
 // retain appends the file's previous valid declarations that the new ones lack.
-func (f *file) retain(declarations []*declaration) []*declaration {
+func (f *file) retain(declarations []*declaration, documents []manifest.Document) []*declaration {
 	now := map[object.Key]bool{}
 	for _, c := range declarations {
 		now[c.key] = true
@@ -261,6 +261,7 @@ func (f *file) retain(declarations []*declaration) []*declaration {
 			declarations = append(declarations, &declaration{key: c.key, file: f, raw: c.good.raw, good: c.good, findings: []manifest.Finding{{
 				Severity: source.Warning, Message: "stays in effect although it is no longer in the file, because the file has a document that cannot be identified",
 			}}})
+			declarations[len(declarations)-1].closeIfEdited(documents)
 		}
 	}
 	return declarations

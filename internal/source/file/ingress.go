@@ -2,10 +2,12 @@ package file
 
 import (
 	"fmt"
+	"slices"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source/manifest"
 )
@@ -19,6 +21,9 @@ const rejectedAnnotations = "internal.aether.io/rejected-annotations"
 // closedNote ends the error messages about such an Ingress.
 const closedNote = "answer 503 because the edit changes its annotations"
 
+// maxClosedNames limits the Ingresses that one message names.
+const maxClosedNames = 3
+
 // closed reports whether the declaration is an Ingress whose last good version must not serve requests.
 func (c *declaration) closed() bool {
 	if c == nil || c.key.Kind != object.Ingress || c.good == nil {
@@ -27,23 +32,42 @@ func (c *declaration) closed() bool {
 	return c.unreadable != "" || len(c.rejections()) > 0 && !manifest.SameAnnotations(c.raw, c.good.raw)
 }
 
-// closeIngresses notes the Ingresses whose annotations differ in a file with a syntax error. The others keep their state.
+// closeIngresses notes the Ingresses whose annotations may differ in a file with a syntax error. An Ingress that the
+// file no longer seems to have keeps its state, unless it may be one whose name cannot be read.
 func (f *file) closeIngresses(salvaged []manifest.Document, t *touched) {
-	before := f.byKey()
+	before, found, nameless := f.byKey(), map[object.Key][]byte{}, false
 	for i := range salvaged {
-		if c := before[salvaged[i].Key]; c != nil && c.key.Kind == object.Ingress && c.good != nil {
+		d := &salvaged[i]
+		found[d.Key] = d.Raw
+		nameless = nameless || d.Key.Kind == object.Ingress && d.Raw == nil && before[d.Key] == nil
+	}
+	var closed []string
+	for _, c := range f.declarations {
+		if raw, has := found[c.key]; c.key.Kind == object.Ingress && c.good != nil && (has || nameless) {
 			c.unreadable, t.keys[c.key] = "", true
-			if !manifest.SameAnnotations(salvaged[i].Raw, c.good.raw) {
+			if !manifest.SameAnnotations(raw, c.good.raw) {
 				c.unreadable = fmt.Sprintf("%s has a syntax error in document %d", f.path, f.doc)
 			}
 		}
-	}
-	for _, c := range f.declarations {
 		if c.unreadable != "" {
-			f.policyNote += fmt.Sprintf("; the paths of %s %s", c.key, closedNote)
-			clear(f.sum[:]) // the previous content must be parsed again if it returns
+			closed = append(closed, c.key.String())
 		}
 	}
+	if len(closed) > 0 {
+		f.policyNote += fmt.Sprintf("; the paths of %s %s", abridge.Names(closed, maxClosedNames), closedNote)
+		clear(f.sum[:]) // the previous content must be parsed again if it returns
+	}
+}
+
+// closeIfEdited closes a retained Ingress, unless a document that cannot be identified has its annotations.
+func (c *declaration) closeIfEdited(documents []manifest.Document) {
+	if c.key.Kind != object.Ingress || slices.ContainsFunc(documents, func(d manifest.Document) bool {
+		return d.Key == (object.Key{}) && !d.Ignored() && manifest.SameAnnotations(d.Raw, c.good.raw)
+	}) {
+		return
+	}
+	c.unreadable = c.file.path + " has a document that cannot be identified"
+	c.findings = []manifest.Finding{{Severity: manifest.Warning, Message: c.unreadable + "; the paths of the Ingress " + closedNote}}
 }
 
 // markClosed returns a copy of an Ingress with the annotation rejectedAnnotations.

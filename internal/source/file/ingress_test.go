@@ -1,6 +1,7 @@
 package file
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -26,16 +27,18 @@ func TestRejectedEditClosesAnIngressOnlyIfItChangesAnnotations(t *testing.T) {
 		text   string
 		closed bool
 	}{
-		"a boolean":                        {edit("1m\n", "1m\n    example.com/redirect: true\n    "+auth), true},
-		"an annotation and a bad port":     {edit("1m\n", "1m\n    "+auth, "80", "0"), true},
-		"an annotation in the metadata":    {edit("1m\n", "1m\n  "+auth), true},
-		"an annotation in the spec":        {shopIngress + "  annotations:\n    " + auth, true},
-		"a syntax error in an annotation":  {edit("1m\n", "1m\n     "+auth), true},
-		"an annotation and a syntax error": {edit("1m\n", "1m\n    "+auth, "80}}", "80}"), true},
-		"an annotation before a bad one":   {edit("1m\n", "1m\n    "+auth) + "---\n" + broken, true},
-		"only a bad port":                  {edit("80", "0"), false},
-		"only a syntax error in the spec":  {edit("80}}", "80}"), false},
-		"only a bad later document":        {shopIngress + "---\n" + broken, false},
+		"a boolean":                          {edit("1m\n", "1m\n    example.com/redirect: true\n    "+auth), true},
+		"an annotation and a bad port":       {edit("1m\n", "1m\n    "+auth, "80", "0"), true},
+		"an annotation in the metadata":      {edit("1m\n", "1m\n  "+auth), true},
+		"an annotation in the spec":          {shopIngress + "  annotations:\n    " + auth, true},
+		"a syntax error in an annotation":    {edit("1m\n", "1m\n     "+auth), true},
+		"an annotation and a syntax error":   {edit("1m\n", "1m\n    "+auth, "80}}", "80}"), true},
+		"an annotation before a bad one":     {edit("1m\n", "1m\n    "+auth) + "---\n" + broken, true},
+		"an annotation that hides the name":  {edit("  name: shop\n", "", "1m\n", "1m\n    "+auth+"    name: shop\n"), true},
+		"a syntax error that hides the name": {edit("  name: shop\n", "", "1m\n", "1m\n     "+auth), true},
+		"only a bad port":                    {edit("80", "0"), false},
+		"only a syntax error in the spec":    {edit("80}}", "80}"), false},
+		"only a bad later document":          {shopIngress + "---\n" + broken, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -49,10 +52,9 @@ func TestRejectedEditClosesAnIngressOnlyIfItChangesAnnotations(t *testing.T) {
 			r.write("shop.yaml", shopIngress)
 			r.start()
 			r.write("shop.yaml", c.text)
-			if c.closed {
-				r.problems(closedNote)
-			} else {
-				r.problems("stays in effect")
+			r.until("the edit is reported", func() bool { return len(r.last.Problems) > 0 })
+			if got := fmt.Sprint(r.last.Problems); strings.Contains(got, closedNote) != c.closed {
+				t.Errorf("problems: %s", got)
 			}
 			check(c.closed)
 			r.restart()

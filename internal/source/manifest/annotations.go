@@ -59,7 +59,7 @@ func salvageAnnotations(text []byte) []byte {
 		return nil
 	}
 	head, err := Parse(text[:at[0]])
-	if err != nil {
+	if err != nil || len(head) != 1 {
 		return nil
 	}
 	return head[0].Raw
