@@ -23,6 +23,7 @@ metadata: {name: outside}
 rules:
   - {apiGroups: [""], resources: [namespaces], verbs: [get, list, watch]}
   - {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, list, watch]}
+  - {apiGroups: [networking.k8s.io], resources: [ingressclasses], verbs: [get, list, watch]}
   - {apiGroups: [gateway.networking.k8s.io], resources: [gatewayclasses], resourceNames: [coxswain], verbs: [get, list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -35,7 +36,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: inside}
 rules:
-  - {apiGroups: ["", discovery.k8s.io, gateway.networking.k8s.io, config.aether.io], resources: ["*"], verbs: [get, list, watch]}
+  - {apiGroups: ["", discovery.k8s.io, networking.k8s.io, gateway.networking.k8s.io, config.aether.io], resources: ["*"], verbs: [get, list, watch]}
 `
 
 const bindInside = `
