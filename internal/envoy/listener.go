@@ -60,6 +60,10 @@ type CertificateGroup struct {
 	SNI     []string
 	Secrets []string           // the first covers every name in SNI, and is not the first of another group without Clients
 	Clients ClientCertificates // replaces the chain's, unless it is zero
+
+	// Own names the copy after its server name, so that several groups can have the same Secrets.
+	Own     bool
+	Headers []hcm.CertificateHeader // set in addition to those of the chain
 }
 
 // variants returns each chain, followed by a copy for each of its certificate groups.
@@ -72,6 +76,9 @@ func (l Listener) variants() []chainVariant {
 			v.SNI, v.Secrets = g.SNI, g.Secrets
 			if g.Clients != (ClientCertificates{}) {
 				v.Clients, v.suffix = g.Clients, "|clients|"+g.SNI[0]
+			}
+			if g.Own {
+				v.suffix, v.HTTP.CertificateHeaders = "|host|"+g.SNI[0], slices.Concat(c.HTTP.CertificateHeaders, g.Headers)
 			}
 			list = append(list, v)
 		}
@@ -275,6 +282,7 @@ func (c Chain) connectionManager(peers peerGroup) hcm.Config {
 		Untrusted:   peers.untrusted,
 		Certificates: hcm.Certificates{
 			Plain: len(c.Secrets) == 0, Requested: c.Clients.Trust != "", Unverified: c.Clients.Optional, Host: c.Clients.Host, Hosts: c.Verified,
+			Label: c.Clients.Label,
 		},
 	}
 }

@@ -37,6 +37,10 @@ type ClientCertificates struct {
 
 	Host         string // the [hcm.VerifiedHost] that has these settings; empty for those of a port
 	AllowMissing bool   // also accept clients without a certificate
+
+	// Label, if set, is sent to routes in [hcm.ClientsHeader], so that they can require these settings.
+	Label    string
+	MaxDepth uint32 // the most CA certificates above a client's own, with Optional; 0 means Envoy's default
 }
 
 // Route is one match of a route rule, with its filters and backends. See [route.Route].

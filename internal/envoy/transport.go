@@ -69,6 +69,9 @@ func (c ClientCertificates) configure(m *tlsv3.DownstreamTlsContext) {
 			ValidationContextSdsSecretConfig: by,
 		},
 	}
+	if c.MaxDepth > 0 {
+		m.GetCommonTlsContext().GetCombinedValidationContext().GetDefaultValidationContext().MaxVerifyDepth = wrapperspb.UInt32(c.MaxDepth)
+	}
 }
 
 func secret(name string) *tlsv3.SdsSecretConfig {

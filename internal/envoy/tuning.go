@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/envoy/route"
 )
 
 // Tuning holds the cluster settings that a policy can change. The zero value selects the defaults.
@@ -69,6 +70,7 @@ func (b Balancer) Validate() error {
 	switch {
 	case b.Kind > HashQuery:
 		return invalid("algorithm", "%d is unknown", b.Kind)
+	case b.Kind == HashHeader && (b.Key == route.Target || b.Key == route.Authority):
 	case b.Kind >= HashHeader:
 		return within("name", check.Token(b.Key))
 	}

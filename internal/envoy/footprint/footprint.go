@@ -19,6 +19,8 @@ const (
 	Stream = 40_000
 	// Termination is the additional cost of terminating TLS on such a chain, with one certificate.
 	Termination = 20_000
+	// HTTPSChain is a filter chain with a connection manager and a certificate.
+	HTTPSChain = 124 << 10
 	// Cluster is the cost of a cluster and its stats with up to two workers, excluding endpoints.
 	Cluster = 36_000
 	// TLS is the additional cost of upstream TLS on a cluster, excluding certificates.

@@ -2,14 +2,21 @@ package hcm
 
 import (
 	"fmt"
+	"strings"
 
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 )
+
+// ClientsHeader tells routes which client certificate settings the connection's handshake had. A client cannot
+// forge it, because every connection manager removes the headers with its prefix.
+const ClientsHeader = envoyHeaders + "aether-clients"
 
 // CertificateHeader is a request header with one detail of the client's certificate.
 type CertificateHeader struct {
 	Name   string // in lower case
 	Detail string // as in GatewayParameters
+	// Always sets a name from an unverified certificate too. Its reader must check the detail Result.
+	Always bool
 }
 
 func (h CertificateHeader) check() error {
@@ -35,7 +42,7 @@ func (h CertificateHeader) format(unverified bool) string {
 	case "Fingerprint":
 		return "%DOWNSTREAM_PEER_FINGERPRINT_256%"
 	}
-	if unverified {
+	if unverified && !h.Always {
 		return ""
 	}
 	return map[string]string{
@@ -59,6 +66,9 @@ func (c Config) setCertificateHeaders() []*mutationv3.HeaderMutation {
 		if format := h.format(c.Certificates.Unverified); c.Certificates.Requested && format != "" {
 			list = append(list, set(h.Name, format, overwrite))
 		}
+	}
+	if label := c.Certificates.Label; label != "" {
+		list = append(list, set(ClientsHeader, strings.ReplaceAll(label, "%", "%%"), overwrite))
 	}
 	return list
 }

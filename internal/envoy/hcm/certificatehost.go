@@ -23,6 +23,7 @@ type Certificates struct {
 	Unverified bool   // invalid certificates are accepted
 	Host       string // the member of Hosts whose settings the handshake uses, if any
 	Hosts      []VerifiedHost
+	Label      string // the value of [ClientsHeader], if any
 }
 
 // VerifiedHost is a hostname with its own client certificate settings.

@@ -32,6 +32,7 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	}
 	// The removals come first, because some of them examine every header.
 	list := append([]*mutationv3.HeaderMutation{removePrefix(envoyHeaders)}, c.removeAliases()...)
+	list = append(list, c.saveOriginals()...)
 	action := ifAbsent
 	if c.addressSource() == fromPeer {
 		action = add // the client's values are already removed
@@ -56,6 +57,20 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 		Name:        "envoy.http.early_header_mutation.header_mutation",
 		TypedConfig: config,
 	}, err
+}
+
+// OriginalRequestID holds the client's X-Request-ID, which Envoy replaces, if SaveOriginals is set.
+const OriginalRequestID = "x-original-request-id"
+
+// saveOriginals copies the client's values of headers that the proxy replaces.
+func (s Settings) saveOriginals() (list []*mutationv3.HeaderMutation) {
+	if !s.SaveOriginals {
+		return nil
+	}
+	for _, name := range []string{"forwarded-for", "forwarded-host", "request-id"} {
+		list = append(list, set("x-original-"+name, "%REQ(x-"+name+")%", overwrite))
+	}
+	return list
 }
 
 // envoyHeaders is the prefix of headers that would let a client control this Envoy or an upstream one.

@@ -24,6 +24,8 @@ type Settings struct {
 	Proxies            TrustedProxies
 	CertificateHeaders []CertificateHeader
 	Logged             LoggedHeaders
+	// SaveOriginals copies X-Forwarded-For, X-Forwarded-Host and X-Request-ID to X-Original-*, as received.
+	SaveOriginals bool
 }
 
 // Validate returns an error if the settings are unsafe, or if Envoy would reject them.

@@ -17,7 +17,9 @@ type CaptureConfig struct {
 	Pattern   string // RE2; must match the whole path
 	Template  string // the new path and query, with $0 to $9 and $$
 	DropQuery bool
-	Redirect  *Redirect // nil for a rewrite; its Path is ignored
+	// Decoded reads Pattern like that of a [PathMatch] with Decoded, and lets Template start with any group.
+	Decoded  bool
+	Redirect *Redirect // nil for a rewrite; its Path is ignored
 }
 
 // Capture is a validated [CaptureConfig].
@@ -30,8 +32,14 @@ type Capture struct {
 
 // NewCapture validates a rewrite or redirect. An error is a *check.InvalidError for "pattern", "path" or "URL".
 func NewCapture(config CaptureConfig) (Capture, error) {
-	c := Capture{CaptureConfig: config, regex: "^(?:" + config.Pattern + ")$", query: config.queryChange()}
-	re, err := parsePattern(c.Pattern)
+	pattern, err := config.Pattern, error(nil)
+	if config.Decoded {
+		if pattern, err = AnySpelling(pattern); err != nil {
+			return Capture{}, check.Within("pattern", err)
+		}
+	}
+	c := Capture{CaptureConfig: config, regex: "^(?:" + pattern + ")$", query: config.queryChange()}
+	re, err := parsePattern(pattern)
 	if err == nil {
 		c.condition, err = targetPattern(re)
 	}
@@ -54,7 +62,7 @@ func NewCapture(config CaptureConfig) (Capture, error) {
 		return Capture{}, check.Invalid("path", "? must occur at most once, before a query; set dropQuery to discard the request's query")
 	case c.Redirect == nil && strings.Contains(t, "#"):
 		return Capture{}, check.Invalid("path", "only a redirect can have a fragment")
-	case group && (c.Redirect != nil || t[1] == '0' || capturesSlash(re, int(t[1]-'0'))): // Envoy adds the slash to a redirect
+	case group && (c.Redirect != nil || c.Decoded || t[1] == '0' || capturesSlash(re, int(t[1]-'0'))): // Envoy adds the slash to a redirect
 	case !strings.HasPrefix(t, "/") && c.Redirect != nil:
 		return Capture{}, check.Invalid("path", "must start with / or a group; for a URL, set scheme and hostname, and keep only its path here")
 	case !strings.HasPrefix(t, "/"):

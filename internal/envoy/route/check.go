@@ -133,6 +133,13 @@ func checkMethod(method string) error {
 }
 
 func (p PathMatch) check() error {
+	if p.Decoded {
+		pattern, err := p.decodedPattern()
+		if err != nil || pattern == "" {
+			return err
+		}
+		return check.Regex(pattern)
+	}
 	switch p.Kind {
 	case PathRegex:
 		return check.Regex(p.Value)
@@ -151,7 +158,7 @@ func (p PathMatch) check() error {
 }
 
 func (h HeaderMatch) check() error {
-	if err := checkName(h.Name); err != nil {
+	if err := checkName(h.Name); err != nil && !(isPseudoHeader(h.Name) && h.Regex) {
 		return err
 	}
 	return checkCondition(h.Name, h.Value, h.Regex)
@@ -249,6 +256,11 @@ func (c HeaderChange) check() error {
 	if name, ok := check.Duplicate(names); ok {
 		return check.Invalid(name, "is listed more than once")
 	}
+	for _, h := range c.Computed {
+		if err := h.check(); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -292,7 +304,7 @@ func (w Rewrite) check(p PathMatch) error {
 
 func (c PathChange) check(p PathMatch) error {
 	switch {
-	case c.Kind > ReplacePrefix:
+	case c.Kind > TrimSlash:
 		return fmt.Errorf("kind %d is unknown", c.Kind)
 	case c.Kind == ReplacePrefix && p.Kind != PathPrefix:
 		return errors.New("a prefix replacement requires a PathPrefix match")

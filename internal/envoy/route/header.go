@@ -7,6 +7,8 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
+
+	"aether.io/aether/internal/envoy/wire"
 )
 
 const (
@@ -14,7 +16,7 @@ const (
 	add       = corev3.HeaderValueOption_APPEND_IF_EXISTS_OR_ADD
 )
 
-func (c HeaderChange) isZero() bool { return len(c.Set)+len(c.Add)+len(c.Remove) == 0 }
+func (c HeaderChange) isZero() bool { return len(c.Set)+len(c.Add)+len(c.Remove)+len(c.Computed) == 0 }
 
 // encode returns the headers to add and to remove. Envoy applies removals first. The order does not
 // matter as long as each name appears only once.
@@ -24,6 +26,9 @@ func (c HeaderChange) encode() (put []*corev3.HeaderValueOption, remove []string
 	}
 	for _, h := range c.Add {
 		put = append(put, header(h.Name, literal(h.Value), add))
+	}
+	for _, h := range c.Computed {
+		put = append(put, h.encode())
 	}
 	return put, slices.Clone(c.Remove)
 }
@@ -39,6 +44,8 @@ func (c HeaderChange) then(o HeaderChange) HeaderChange {
 		Set:    append(slices.DeleteFunc(slices.Clone(c.Set), gone), o.Set...),
 		Add:    append(slices.DeleteFunc(slices.Clone(c.Add), gone), o.Add...),
 		Remove: slices.Concat(c.Remove, o.Remove),
+
+		Computed: slices.Concat(c.Computed, o.Computed),
 	}
 }
 
@@ -57,6 +64,12 @@ func header(name, format string, how corev3.HeaderValueOption_HeaderAppendAction
 
 func matchHeader(name string, m *matcherv3.StringMatcher) *routev3.HeaderMatcher {
 	return &routev3.HeaderMatcher{Name: name, HeaderMatchSpecifier: &routev3.HeaderMatcher_StringMatch{StringMatch: m}}
+}
+
+func (h HeaderMatch) encode() *routev3.HeaderMatcher {
+	m := matchHeader(h.Name, wire.String(h.Value, h.Regex))
+	m.InvertMatch, m.TreatMissingHeaderAsEmpty = h.Invert, h.OrEmpty
+	return m
 }
 
 func matchPresent(name string) *routev3.HeaderMatcher {

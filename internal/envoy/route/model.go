@@ -35,6 +35,8 @@ type Route struct {
 	GRPC bool
 	// NotFound makes a route without backends respond with 404.
 	NotFound bool
+	// Unavailable makes a route respond with 503 instead of 500.
+	Unavailable bool
 	// Direct is the response of a route without backends or a redirect.
 	Direct *Direct
 	// Captures take the requests whose path matches one of them. The first match applies.
@@ -58,8 +60,11 @@ func (r Route) OnlyForwards() bool {
 
 // PathMatch is a condition on the request path. The zero value matches every path.
 type PathMatch struct {
-	Kind  PathKind
-	Value string
+	Kind PathKind
+	// Decoded compares Value with the path after decoding it and merging repeated slashes. The backend still gets
+	// the path as it was sent.
+	Decoded bool
+	Value   string
 }
 
 // PathKind is how a path is compared.
@@ -77,6 +82,9 @@ type HeaderMatch struct {
 	Name  string // lower case
 	Value string
 	Regex bool // Value is an RE2 pattern that must match the whole header value
+
+	Invert  bool // the header must not match
+	OrEmpty bool // a missing header counts as empty; otherwise it fails the condition
 }
 
 // QueryMatch is one query parameter condition; values are compared as sent, not decoded.
@@ -110,6 +118,8 @@ type HeaderChange struct {
 	Set    []Header
 	Add    []Header // appended to any existing values
 	Remove []string
+	// Computed applies after the three lists, and may repeat their names.
+	Computed []ComputedHeader
 }
 
 // Header is a header's name and value.
@@ -146,6 +156,7 @@ const (
 	KeepPath      ChangeKind = iota
 	ReplacePath              // replace the full path
 	ReplacePrefix            // replace the segments matched by PathPrefix
+	TrimSlash                // remove a trailing slash; only for redirects
 )
 
 // Mirror sends copies of requests to a cluster and drops the responses.

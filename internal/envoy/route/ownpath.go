@@ -17,7 +17,7 @@ type OwnPath struct {
 }
 
 func (p OwnPath) route(prefix string) Route {
-	return Route{Name: prefix + p.Name, Path: PathMatch{PathExact, p.Path}, Headers: p.Headers, Query: p.Query, NotFound: true}
+	return Route{Name: prefix + p.Name, Path: PathMatch{Kind: PathExact, Value: p.Path}, Headers: p.Headers, Query: p.Query, NotFound: true}
 }
 
 // OwnPathFootprint estimates the bytes of Envoy memory that the paths use in one virtual host.

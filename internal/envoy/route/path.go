@@ -108,6 +108,12 @@ func eitherCase(path string) (expression string, needed bool) {
 }
 
 func (p PathMatch) encode(m *routev3.RouteMatch) {
+	if p.Decoded {
+		pattern, _ := p.decodedPattern() // check reports the error
+		if p = (PathMatch{}); pattern != "" {
+			p = PathMatch{Kind: PathRegex, Value: pattern}
+		}
+	}
 	path := p.Value
 	if p.Kind == PathPrefix {
 		path = strings.TrimRight(path, "/")

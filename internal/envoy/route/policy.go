@@ -11,7 +11,6 @@ import (
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/stage"
-	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -32,6 +31,8 @@ type AppliedPolicy struct {
 	Hides bool
 	// RedirectsFirst means that checks are omitted because the route only redirects to HTTPS.
 	RedirectsFirst bool
+	Inline         bool     // Policy is not an object, but stands for settings of Target
+	Variant        string   // distinguishes the checks that one inline policy has on different routes
 	Omitted        []string // the fields of the policy's spec that do not apply to the route
 	Paths          []OwnPath
 }
@@ -78,7 +79,7 @@ func RequirePolicyFilter(host string, routes []Route, conditions []HeaderMatch) 
 		Headers:       []*routev3.HeaderMatcher{{Name: hcm.PolicyHeader, HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: false}}},
 	}
 	for _, h := range conditions {
-		match.Headers = append(match.Headers, matchHeader(h.Name, wire.String(h.Value, h.Regex)))
+		match.Headers = append(match.Headers, h.encode())
 	}
 	return []*routev3.Route{{Name: host + "|outdated-listener", Match: match, Action: Respond(503)}}
 }

@@ -93,6 +93,8 @@ func (d Redirect) encode(p PathMatch, port uint32) *routev3.RedirectAction {
 		case expression != nil:
 			m.PathRewriteSpecifier = &routev3.RedirectAction_RegexRewrite{RegexRewrite: expression}
 		}
+	case TrimSlash:
+		m.PathRewriteSpecifier = &routev3.RedirectAction_RegexRewrite{RegexRewrite: substitute("/$", "")}
 	case KeepPath:
 	}
 	return m

@@ -113,7 +113,7 @@ func (s share) match(extra ...*routev3.HeaderMatcher) *routev3.RouteMatch {
 	m := &routev3.RouteMatch{Headers: slices.Clone(extra)}
 	s.Path.encode(m)
 	for _, h := range s.Headers {
-		m.Headers = append(m.Headers, matchHeader(h.Name, wire.String(h.Value, h.Regex)))
+		m.Headers = append(m.Headers, h.encode())
 	}
 	for _, q := range s.Query {
 		m.QueryParameters = append(m.QueryParameters, &routev3.QueryParameterMatcher{
@@ -178,7 +178,7 @@ func (r Route) noBackendStatus() uint32 {
 	switch {
 	case r.NotFound:
 		return 404
-	case r.GRPC:
+	case r.GRPC, r.Unavailable:
 		return 503
 	}
 	return 500

@@ -28,7 +28,7 @@ func WithGuards(host string, routes []Route) []Route {
 		return routes
 	}
 	out, last := ownRoutes(host, routes)
-	out = append(out, Route{Name: host + "|dot-segment", Path: PathMatch{PathRegex, dotSegment}, NotFound: true})
+	out = append(out, Route{Name: host + "|dot-segment", Path: PathMatch{Kind: PathRegex, Value: dotSegment}, NotFound: true})
 	var pending []Route
 	for i, r := range routes {
 		out = append(out, r)
@@ -67,7 +67,9 @@ func (r Route) protected() bool {
 // hasChecksOf reports whether each policy that restricts access to o applies to r with the same settings.
 func (r Route) hasChecksOf(o Route) bool {
 	for _, p := range o.Policies {
-		same := func(own AppliedPolicy) bool { return own.Policy == p.Policy && slices.Equal(own.Omitted, p.Omitted) }
+		same := func(own AppliedPolicy) bool {
+			return own.Policy == p.Policy && own.Variant == p.Variant && slices.Equal(own.Omitted, p.Omitted)
+		}
 		if (p.Restricts || p.Hides) && !slices.ContainsFunc(r.Policies, same) {
 			return false
 		}
@@ -96,7 +98,7 @@ func (r Route) guard() (Route, bool) {
 	for _, segment := range segments {
 		pattern.WriteString(separators + escapedOrNot(segment))
 	}
-	path := PathMatch{PathRegex, "(?i)" + pattern.String() + rest}
+	path := PathMatch{Kind: PathRegex, Value: "(?i)" + pattern.String() + rest}
 	guard := Route{Name: r.Name + "/spelling", Path: path, Headers: r.Headers, Method: r.Method, Query: r.Query, NotFound: true}
 	return guard, check.Regex(path.Value) == nil
 }

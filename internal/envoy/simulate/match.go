@@ -89,6 +89,9 @@ func (r Request) matchesHeader(h *routev3.HeaderMatcher) (bool, error) {
 		found := len(values) > 0
 		return (found == present.PresentMatch) != h.GetInvertMatch(), nil
 	}
+	if len(values) == 0 && h.GetTreatMissingHeaderAsEmpty() {
+		values = []string{""}
+	}
 	matches, err := compile(h.GetStringMatch())
 	if err != nil || len(values) == 0 {
 		return false, err

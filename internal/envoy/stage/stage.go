@@ -7,6 +7,8 @@
 package stage
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 
@@ -105,6 +107,15 @@ func execute(packer *wire.Packer, filters []packedFilter) *anypb.Any {
 func (c Chain) NeverPausing() Chain {
 	c.pauses = false
 	return c
+}
+
+// Digest returns a name that only chains with the same filters have.
+func (c Chain) Digest() string {
+	sum := sha256.New()
+	for _, f := range c.filters {
+		fmt.Fprintf(sum, "%s %d %s", f.typeURL, len(f.config), f.config)
+	}
+	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:18])
 }
 
 // instance returns the name of the chain's instance in a virtual host. A stateful chain counts per host,

@@ -32,7 +32,7 @@ func counter(packer *wire.Packer, limits []RateLimit) *ratelimitv3.RateLimit {
 		return nil
 	}
 	return &ratelimitv3.RateLimit{
-		RateLimits: descriptors, Timeout: durationpb.New(counterTimeout),
+		RateLimits: descriptors, Timeout: durationpb.New(counterTimeout), RateLimitedStatus: limits[0].status(),
 		EnableRetryAfterHeader: true, RateLimitedAsResourceExhausted: true, DisableXEnvoyRatelimitedHeader: true,
 		RateLimitService: &servicev3.RateLimitServiceConfig{
 			TransportApiVersion: corev3.ApiVersion_V3,

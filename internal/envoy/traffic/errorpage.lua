@@ -21,11 +21,12 @@ end
 
 -- Returns the body and type of a page from its Service, or else the inline ones.
 local function fetch(handle, page, status, request)
-  local namespace, route = handle:streamInfo():routeName():match("^([^/]*)/([^/]*)")
+  local kind, namespace, route = handle:streamInfo():routeName():match("^([^/]-):?([^/:]*)/([^/]*)")
   local headers, body = handle:httpCall(page.cluster, {
     [":method"] = "GET", [":authority"] = request.host, [":path"] = page.path,
     ["accept"] = request.accept, ["x-format"] = request.accept, ["x-code"] = status, ["x-original-uri"] = request.uri,
     ["x-request-id"] = request.id, ["x-namespace"] = namespace, ["x-route-name"] = route,
+    ["x-ingress-name"] = kind == "ingress" and route or nil,
   }, "", fetch_milliseconds)
   -- Envoy's own 503 and 504 lack the service time.
   local served = headers["x-envoy-upstream-service-time"] and not headers["content-encoding"]

@@ -28,6 +28,7 @@ type RateLimit struct {
 	Burst     uint32
 	ByAddress bool
 	Header    string // cannot be combined with ByAddress
+	Status    uint32 // of the response to excess requests; 0 means 429
 }
 
 // Clients choose the keys, so these two limits bound the memory of a rate limit.
@@ -104,6 +105,7 @@ func (l RateLimit) filter(packer *wire.Packer) *limitv3.LocalRateLimit {
 		StatPrefix: "aether", TokenBucket: bucket, FilterEnabled: always, FilterEnforced: always,
 		EnableRetryAfterHeader: true, RateLimitedAsResourceExhausted: true,
 	}
+	m.Status = l.status()
 	if action, key := l.key(packer); action != nil {
 		m.RateLimits = []*routev3.RateLimit{{Actions: []*routev3.RateLimit_Action{action}}}
 		m.Descriptors = []*commonv3.LocalRateLimitDescriptor{{ // an entry without a value gets a bucket for each value
@@ -113,6 +115,13 @@ func (l RateLimit) filter(packer *wire.Packer) *limitv3.LocalRateLimit {
 		m.AlwaysConsumeDefaultTokenBucket = wrapperspb.Bool(false) // it is only for requests without a key
 	}
 	return m
+}
+
+func (l RateLimit) status() *typev3.HttpStatus {
+	if l.Status == 0 {
+		return nil
+	}
+	return &typev3.HttpStatus{Code: typev3.StatusCode(l.Status)}
 }
 
 // key returns the action that computes the key of a request, and the name of its descriptor entry. The action
