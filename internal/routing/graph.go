@@ -10,6 +10,7 @@ package routing
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -269,7 +270,9 @@ func (g *Graph) updateEntry(k object.Key) {
 	}
 	if older, quarantined := g.quarantined[k]; quarantined {
 		kind, _ := Describe(k.Kind)
-		if e.Quarantined = older == nil || kind.FailClosed; !e.Quarantined {
+		// The annotations of an Ingress may restrict access.
+		changed := k.Kind == object.Ingress && older != nil && !maps.Equal(older.GetAnnotations(), newest.GetAnnotations())
+		if e.Quarantined = older == nil || kind.FailClosed || changed; !e.Quarantined {
 			e.Object = older
 		}
 	}

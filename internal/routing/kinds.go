@@ -1,11 +1,11 @@
 package routing
 
 import (
-	networkingv1 "k8s.io/api/networking/v1"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/routing/backendtls"
 	"aether.io/aether/internal/routing/credential"
 	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/route"
 	"aether.io/aether/internal/routing/route/grpcroute"
@@ -136,6 +137,7 @@ func ingressKinds() []object.Descriptor {
 	parameters := describe[configv1.IngressParameters](object.IngressParameters, configv1.GroupVersion().WithResource("ingressparameters"))
 	parameters.Optional = true // the CRD chart may be older than the controller
 	ingresses := describe[networkingv1.Ingress](object.Ingress, networking("ingresses"))
+	ingresses.Credentials = ingress.Credentials
 	return []object.Descriptor{parameters, describe[networkingv1.IngressClass](object.IngressClass, networking("ingressclasses")), ingresses}
 }
 

@@ -47,7 +47,7 @@ type BackendPolicy struct {
 	AllowExternalNames *bool `json:"allowExternalNames,omitempty"`
 
 	// Whether a TrafficPolicy may use TLS to backends without verifying their certificates. If the GatewayClass's
-	// parameters set false, a Gateway cannot override it. Default false.
+	// parameters set false, a Gateway cannot override it. Default false, but true for the annotations of Ingresses.
 	// +optional
 	AllowUnverifiedTLS *bool `json:"allowUnverifiedTLS,omitempty"`
 }

@@ -78,7 +78,7 @@ type IngressParametersSpec struct {
 	// +optional
 	PublishStatus *bool `json:"publishStatus,omitempty"`
 
-	// Service in this namespace that receives the requests for which no Ingress has a backend. In the dialect
+	// Service in this namespace that receives the unmatched requests for the hosts of Ingresses. In the dialect
 	// IngressNginx, it also supplies error pages. By default, those requests get 404.
 	// +optional
 	DefaultBackend *IngressDefaultBackend `json:"defaultBackend,omitempty"`

@@ -89,7 +89,7 @@ spec:
                     || ''canary'' in self)'
               defaultBackend:
                 description: |-
-                  Service in this namespace that receives the requests for which no Ingress has a backend. In the dialect
+                  Service in this namespace that receives the unmatched requests for the hosts of Ingresses. In the dialect
                   IngressNginx, it also supplies error pages. By default, those requests get 404.
                 properties:
                   name:

@@ -43,6 +43,11 @@ func Read(n key.Name, s *corev1.Secret) Certificate {
 	case s.Type != corev1.SecretTypeTLS:
 		return Certificate{Problem: "is not of type " + string(corev1.SecretTypeTLS)}
 	}
+	return ReadAnyType(n, s)
+}
+
+// ReadAnyType is like [Read] for an existing Secret of any type.
+func ReadAnyType(n key.Name, s *corev1.Secret) Certificate {
 	r, err := envoy.Secret{
 		Name:   n.String(),
 		Chain:  s.Data[corev1.TLSCertKey],

@@ -15,6 +15,11 @@ func (t *Clusters) SharesAll(c *incremental.Node, gw key.Name) bool {
 	return t.settings.Get(c, gw) == t.defaults && !t.credentials.Identity(c, gw).Configured()
 }
 
+// ResponseHeadersKiB returns a Gateway's limit for the headers of a response.
+func (t *Clusters) ResponseHeadersKiB(c *incremental.Node, gw key.Name) uint32 {
+	return uint32(t.settings.Get(c, gw).HTTP1.ResponseHeaders)
+}
+
 // Select returns the cluster through which a Gateway reaches a Service port. The Gateway gets its
 // own cluster only if the shared one would connect differently.
 func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, use backend.Use) (key.Service, condition.Problem) {

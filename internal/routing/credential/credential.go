@@ -18,6 +18,7 @@ type Credentials struct {
 	validation func(*incremental.Node, ClientsKey) Validation
 
 	secret   *incremental.Collection[key.Name, certs.Certificate]
+	untyped  *incremental.Collection[key.Name, certs.Certificate]
 	bundle   *incremental.Collection[object.Key, certs.Bundle]
 	clients  *incremental.Collection[ClientsKey, Clients]
 	identity *incremental.Collection[key.Name, Identity]
@@ -28,6 +29,7 @@ type Credentials struct {
 func New(s *incremental.Graph, entries *store.Entries, validation func(*incremental.Node, ClientsKey) Validation) *Credentials {
 	m := &Credentials{entries: entries, validation: validation}
 	m.secret = incremental.NewCollection(s, m.computeSecret)
+	m.untyped = incremental.NewCollection(s, m.computeUntyped)
 	m.bundle = incremental.NewCollection(s, m.computeBundle)
 	m.clients = incremental.NewCollection(s, m.computeClients)
 	m.identity = incremental.NewCollection(s, m.computeIdentity)
@@ -37,6 +39,14 @@ func New(s *incremental.Graph, entries *store.Entries, validation func(*incremen
 // Secret returns the certificate in a Secret.
 func (m *Credentials) Secret(c *incremental.Node, n key.Name) certs.Certificate {
 	return m.secret.Get(c, n)
+}
+
+// SecretOfAnyType is like Secret, but also reads a Secret whose type is not kubernetes.io/tls.
+func (m *Credentials) SecretOfAnyType(c *incremental.Node, n key.Name) certs.Certificate {
+	if typed := m.secret.Get(c, n); typed.Resource != nil {
+		return typed
+	}
+	return m.untyped.Get(c, n)
 }
 
 // Bundle returns the CA certificates in a ConfigMap or Secret.

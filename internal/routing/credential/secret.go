@@ -22,6 +22,14 @@ func (m *Credentials) computeSecret(c *incremental.Node, n key.Name) certs.Certi
 	return certs.Read(n, o).WithRejection(m.entries.Rejection(c, k))
 }
 
+func (m *Credentials) computeUntyped(c *incremental.Node, n key.Name) certs.Certificate {
+	k := n.Object(object.Secret)
+	if o, exists := store.Get[*corev1.Secret](m.entries, c, k); exists && m.entries.Rejection(c, k) == "" {
+		return certs.ReadAnyType(n, o)
+	}
+	return m.secret.Get(c, n)
+}
+
 // Certificates resolves a listener's certificateRefs and returns the usable Secrets. The problem lists
 // all invalid references, with the reason of the first.
 func (m *Credentials) Certificates(c *incremental.Node, of key.Parent, refs []gatewayv1.SecretObjectReference) ([]key.Name, condition.Problem) {

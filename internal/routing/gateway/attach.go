@@ -84,6 +84,11 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 	return a
 }
 
+// Allows reports whether the listener's allowedRoutes selects a namespace.
+func (s Section) Allows(namespace string, labelsOf func(string) labels.Set) bool {
+	return allows(s.From, s.Selector, s.Parent().Namespace, namespace, labelsOf)
+}
+
 // commonHosts returns the intersection of the listener's and the route's hostnames, in lower case.
 func (s Section) commonHosts(route []gatewayv1.Hostname) []string {
 	if len(route) == 0 {

@@ -18,6 +18,8 @@ type Backends struct {
 	HTTP1, HTTP2  envoy.Pool
 	ExternalNames bool // routes may use ExternalName Services
 	UnverifiedTLS bool // policies may use TLS without verification
+	// NoUnverifiedTLS means that the parameters forbid it explicitly, which also binds Ingresses.
+	NoUnverifiedTLS bool
 }
 
 // DefaultBackends returns the settings of a Gateway without parameters.

@@ -23,10 +23,22 @@ func ReadParameters(o *configv1.GatewayParameters) Parameters {
 // Or fills unset fields from the class's parameters, then from the defaults.
 func (p Parameters) Or(class Parameters) Parameters {
 	b := class.spec.Backends
-	return Parameters{
+	out := Parameters{
 		spec: *configv1.EffectiveGatewayParameters(&class.spec, &p.spec), drains: p.drains || class.drains,
 		noExternalNames: b != nil && b.AllowExternalNames != nil && !*b.AllowExternalNames,
 	}
+	if p.unverifiedTLS() == nil && class.unverifiedTLS() == nil { // for Ingresses, the default differs from false
+		out.spec.Backends.AllowUnverifiedTLS = nil
+	}
+	return out
+}
+
+// unverifiedTLS returns backends.allowUnverifiedTLS, or nil if it is unset.
+func (p Parameters) unverifiedTLS() *bool {
+	if p.spec.Backends == nil {
+		return nil
+	}
+	return p.spec.Backends.AllowUnverifiedTLS
 }
 
 // Dedicated reports whether the parameters select dedicated proxies.
@@ -88,6 +100,7 @@ func (p Parameters) set(g *Gateway) (dedicated bool) {
 	g.Clients = readClients(e.Clients)
 	g.Clients.HTTP.Logged = readLogged(e.AccessLogs)
 	g.Backends = readBackends(e)
+	g.Backends.NoUnverifiedTLS = p.unverifiedTLS() != nil && !*p.unverifiedTLS()
 	g.RetryBuffer = uint64(*e.Backends.RetryBufferKiB) << 10
 	return *e.Mode == configv1.GatewayModeDedicated
 }

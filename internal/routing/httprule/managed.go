@@ -28,6 +28,12 @@ func omitManaged(c *route.HeaderChange, ofRequest bool) (omitted []string) {
 	return omitted
 }
 
+// Manages reports whether the proxy manages a header, so that routes cannot change it.
+func Manages(name string, ofRequest bool) bool {
+	return slices.Contains(hcm.Framing(), name) || isIgnorable(route.Header{Name: name}, ofRequest) || name == hcm.ScopeHeader ||
+		ofRequest && hcm.ControlsRequest(name) || !ofRequest && hcm.ControlsResponse(name)
+}
+
 // isIgnorable reports whether a header change concerns only connection handling, which the proxy
 // manages itself. An empty value stands for a removal. A change that describes the body or blocks
 // upgrades is not ignorable.

@@ -103,6 +103,11 @@ func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compile
 		if !b.usesSharedProxies() {
 			continue
 		}
+		if b.Ingress != nil {
+			for _, h := range b.Ingress.TLS {
+				request.Own += h.footprint()
+			}
+		}
 		for served := range b.byListener() {
 			size := footprint.Host + served.size()
 			if b.Layer4 != nil {
@@ -146,6 +151,7 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 	p.register(c, k, b)
 	for served := range b.byListener() {
 		for _, h := range served.Hosts {
+			// An invalid match could have selected any request, so no request for the host may fall through.
 			p.config.Serve(c, h, k, served.Packed, served.Incomplete())
 		}
 	}

@@ -65,6 +65,8 @@ func (r *Routes) parentKind(b *binding) parentKind {
 	switch onService := b.Parent.Kind == object.Service; {
 	case onService && (r.services == nil || b.Layer4 == nil):
 		return r.services
+	case b.Ingress != nil:
+		return r.ingresses
 	case b.Layer4 != nil:
 		return r.layer4
 	}

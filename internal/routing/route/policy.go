@@ -19,6 +19,7 @@ type listenerRules struct {
 	Hosts []key.Host
 	routepolicy.Rules
 	Packed []httprule.PackedMatch // replaces Rules.Matches
+	Final  bool                   // only for an Ingress; see [Config.Serve]
 }
 
 // size estimates the bytes of Envoy memory that the rules use in one virtual host.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	networkingv1 "k8s.io/api/networking/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy/hcm"
@@ -12,9 +13,11 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/credential"
 	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/meshroute"
 	"aether.io/aether/internal/routing/routepolicy"
@@ -34,12 +37,15 @@ type Config struct {
 	Clusters *cluster.Clusters
 	Policies *routepolicy.Policies
 
+	Ingresses   *ingress.Ingresses
+	Credentials *credential.Credentials
+
 	// Parent looks up the Gateway or ListenerSet that a parentRef names.
 	Parent func(*incremental.Node, key.Parent) Parent
 	// Listener returns the ID of the listener that receives a port's requests for a host, or "".
 	Listener func(c *incremental.Node, port key.Port, host string) string
-	// Serve adds the matches of a route to a virtual host. incomplete is the result of [httprule.Set.Incomplete].
-	Serve func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.PackedMatch, incomplete bool)
+	// Serve adds the matches of a route to a virtual host. final keeps its unmatched requests from broader hosts.
+	Serve func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.PackedMatch, final bool)
 	// RouteScope returns the name of the route scope that holds a virtual host, for status.
 	RouteScope func(*incremental.Node, key.Host) []resource.Name
 	// Forward makes a layer 4 route the only one of a host, with the given backends.
@@ -71,6 +77,8 @@ type Parent struct {
 	Gateway  key.Name
 	Sections []gateway.Section
 	HTTP     hcm.Config // the settings that all of the Gateway's route tables share
+
+	ProxyProtocol bool // connections may start with a PROXY header
 }
 
 // Use records that a Gateway sends requests to a Service port.
@@ -90,13 +98,16 @@ type Routes struct {
 	Uses incremental.Counter[Use]
 	// PolicyResources holds the other resources that the policies of routes need in each scope.
 	PolicyResources incremental.Group[key.Scoped[resource.Name], object.Key, *resource.Resource]
+	// TLS holds the requests of the admitted Ingresses for each host of an HTTPS listener.
+	TLS incremental.Group[key.Host, object.Key, HostTLS]
 
-	config   Config
-	gateways *gatewayParents
-	layer4   *layer4Parents
-	services parentKind // nil if the mesh is disabled
-	compiled *incremental.Collection[object.Key, route]
-	admitted *incremental.Collection[object.Key, route]
+	config    Config
+	gateways  *gatewayParents
+	layer4    *layer4Parents
+	ingresses ingressParents
+	services  parentKind // nil if the mesh is disabled
+	compiled  *incremental.Collection[object.Key, route]
+	admitted  *incremental.Collection[object.Key, route]
 }
 
 type none = struct{}
@@ -120,7 +131,8 @@ type binding struct {
 	// The listeners of a Gateway or ListenerSet. Rejected applies to every kind of parent.
 	gateway.Attachment
 	Gateway key.Name
-	Layer4  *forwarding // nil for an HTTP-based kind
+	Layer4  *forwarding     // nil for an HTTP-based kind
+	Ingress *ingressBinding // nil for a Gateway API route
 	// Packed replaces Compiled.Matches on a Gateway or ListenerSet.
 	Packed []httprule.PackedMatch
 	// WithPolicies is nil if no policy can apply. Read it through byListener.
@@ -145,6 +157,7 @@ func New(s *incremental.Graph, c Config) *Routes {
 	r.compiled = incremental.NewCollection(s, r.attach)
 	r.gateways = newGatewayParents(s, r)
 	r.layer4 = newLayer4Parents(s, r.gateways)
+	r.ingresses = ingressParents{r.gateways}
 	if c.Mesh != nil {
 		r.services = newServiceParents(s, r)
 	}
@@ -152,6 +165,7 @@ func New(s *incremental.Graph, c Config) *Routes {
 	for _, k := range c.Kinds {
 		c.Entries.RootByKey(k.Kind, r.compiled, r.admitted)
 	}
+	c.Entries.RootByKey(object.Ingress, r.compiled, r.admitted)
 	return r
 }
 
@@ -160,6 +174,9 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 	o, entry, exists := store.Lookup[object.Object](r.config.Entries, c, k)
 	if !exists {
 		return route{}
+	}
+	if o, is := o.(*networkingv1.Ingress); is {
+		return r.ingresses.attach(c, k, o)
 	}
 	kind, _ := r.config.Kinds.Find(k.Kind)
 	from := &source{key: k, object: o, kind: kind, spec: kind.Spec(o)}

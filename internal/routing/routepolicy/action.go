@@ -61,6 +61,9 @@ func (s Site) withOuterChains(list []stage.Chain, checks map[int]*effective, pol
 
 // AllowsUnverifiedTLS reports whether the Gateway permits TLS to backends without verification.
 func (e Env) AllowsUnverifiedTLS() bool {
+	if e.inline != nil {
+		return !e.config.Clusters.ForbidsUnverifiedTLS(e.node, e.at.Gateway)
+	}
 	return e.config.Clusters.AllowsUnverifiedTLS(e.node, e.at.Gateway)
 }
 

@@ -26,6 +26,9 @@ type Site struct {
 	// StreamIdleTimeout is the Gateway's setting.
 	StreamIdleTimeout time.Duration
 
+	// Inline returns the policies that the route itself has for a rule. It is nil for Gateway API routes.
+	Inline func(rule string) []Inline
+
 	grpc bool // set by [Policies.Apply]
 }
 
@@ -49,6 +52,7 @@ type Rules struct {
 	Referenced   []key.Service        // the Service ports that the policies reference
 	// Footprint estimates the bytes of Envoy memory that the policies' filters use for each virtual host.
 	Footprint int64
+	Unusable  []Unusable // the inline policies that make requests fail
 }
 
 // Reach reports whether a policy targets a route, its parent or that parent's Gateway, or one of their sections,
@@ -97,7 +101,8 @@ func (p *Policies) plan(c *incremental.Node, at Site, k planKey) plan {
 // redirectsToHTTPS reports whether a match only redirects from HTTP to HTTPS. A redirect to another path does
 // not count, because that path may be confidential.
 func (s Site) redirectsToHTTPS(m *httprule.Match) bool {
-	return s.Plaintext && len(m.Captures) == 0 && m.Redirect != nil && m.Redirect.Scheme == "https" && m.Redirect.Path.Kind == route.KeepPath
+	return s.Plaintext && len(m.Captures) == 0 && m.Redirect != nil && m.Redirect.Scheme == "https" &&
+		(m.Redirect.Path.Kind == route.KeepPath || m.Redirect.Path.Kind == route.TrimSlash)
 }
 
 // Apply applies the policies to the rules of a route. It does not modify set.
@@ -113,7 +118,7 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 	for i := range a.Matches {
 		m := &a.Matches[i]
 		if terminating {
-			m.Filters, m.Backends = route.Filters{}, nil
+			m.Filters, m.Backends, m.Direct = route.Filters{}, nil, nil
 			continue
 		}
 		planFor := func(toHTTPS bool) plan {
@@ -122,6 +127,9 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 				plans[k] = p.plan(c, at, k)
 				for _, e := range plans[k].policies {
 					a.Referenced = append(a.Referenced, e.Referenced...)
+					if e.Inline && e.Denies {
+						a.Unusable = append(a.Unusable, Unusable{m.Rule, e.Invalid.And(e.Refs)})
+					}
 				}
 			}
 			return plans[k]
@@ -161,7 +169,7 @@ func (a *application) apply(m *httprule.Match, p plan) {
 		m.Policies = append(m.Policies, e.AppliedPolicy)
 	}
 	if slices.ContainsFunc(p.policies, func(e effective) bool { return e.Denies }) {
-		m.Filters, m.Backends = route.Filters{}, nil
+		m.Filters, m.Backends, m.Direct = route.Filters{}, nil, nil
 	} else {
 		a.addChains(m, p.chains)
 		for _, e := range p.policies { // each sets only what its own settings decide
@@ -190,7 +198,7 @@ func (a *application) require(of compiled) {
 		a.use(s)
 	}
 	for _, r := range of.Resources {
-		if !slices.Contains(a.Resources, r) {
+		if !slices.ContainsFunc(a.Resources, func(o *resource.Resource) bool { return o.Name == r.Name }) {
 			a.Resources = append(a.Resources, r)
 		}
 	}

@@ -25,6 +25,15 @@ type Env struct {
 	group  string
 	at     usage
 	out    *compiled
+	inline *Inline // nil for a policy that is an object
+}
+
+// Options returns the settings of an inline policy that its kind has no fields for.
+func (e Env) Options() Options {
+	if e.inline == nil {
+		return Options{}
+	}
+	return e.inline.Options
 }
 
 // Gateway returns the Gateway for which the policy is compiled.
@@ -87,7 +96,11 @@ func (e Env) ExternalNames() bool { return e.config.Clusters.ExternalNames(e.nod
 
 func (e Env) resolve(ref gatewayv1.BackendObjectReference, use backend.Use) (key.Service, condition.Problem) {
 	from := cluster.Referrer{Group: e.group, Key: e.at.Policy}
-	service, problem := e.config.Clusters.Reference(e.node, from, &ref, from.Namespace)
+	open := from.Namespace
+	if e.inline != nil { // the adapter has decided which Services the route may use
+		open = key.Resolve(open, ref.Namespace, ref.Name).Namespace
+	}
+	service, problem := e.config.Clusters.Reference(e.node, from, &ref, open)
 	if problem.IsZero() {
 		e.out.Referenced = append(e.out.Referenced, service)
 		service, problem = e.config.Clusters.Select(e.node, service, e.at.Gateway, use)

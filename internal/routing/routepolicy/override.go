@@ -56,8 +56,10 @@ func (r resolver) record(how outcome, winner, loser effective, fields fieldSet) 
 	put := func(k, other object.Key, won bool) {
 		r.overrides.Put(r.node, k, override{relation{how, won, key.Name{Namespace: other.Namespace, Name: other.Name}}, fields, r.at.Route}, none{})
 	}
-	put(loser.Policy, winner.Policy, false)
-	if how == droppedSetting || how == replacedSetting {
+	if !loser.Inline {
+		put(loser.Policy, winner.Policy, false)
+	}
+	if !winner.Inline && (how == droppedSetting || how == replacedSetting) {
 		put(winner.Policy, loser.Policy, true)
 	}
 }

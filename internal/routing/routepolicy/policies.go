@@ -27,15 +27,15 @@ func (ks Kinds) find(name object.Kind) Kind {
 }
 
 // Tuning returns the cluster settings of one or more policies of a kind. Each setting comes from the first
-// policy that has it.
-func (ks Kinds) Tuning(entries *store.Entries, c *incremental.Node, policies []object.Key) envoy.Tuning {
+// policy that has it. get looks up a policy, which may be inline.
+func (ks Kinds) Tuning(get func(object.Key) (object.Object, bool), policies []object.Key) envoy.Tuning {
 	kind := ks.find(policies[0].Kind)
-	merged, exists := store.Get[object.Object](entries, c, policies[0])
+	merged, exists := get(policies[0])
 	if !exists {
 		return envoy.Tuning{}
 	}
 	for _, k := range policies[1:] {
-		if o, exists := store.Get[object.Object](entries, c, k); exists {
+		if o, exists := get(k); exists {
 			s := newSchema(kind)
 			merged = s.with(merged, ^s.covered(s.read(merged).Fields), o)
 		}
@@ -164,7 +164,7 @@ func (p *Policies) compile(c *incremental.Node, at usage) (out compiled) {
 	case entry.Quarantined:
 		out.Invalid = condition.Problemf(gatewayv1.PolicyReasonInvalid, "Envoy rejected the configuration of the policy").At("spec")
 	default:
-		out = p.translate(c, at, o)
+		out = p.translate(c, at, o, nil)
 	}
 	out.declaration = p.schemas[at.Policy.Kind].read(o)
 	return out
@@ -180,7 +180,7 @@ func (p *Policies) compilePart(c *incremental.Node, at part) compiled {
 	}
 	kind := p.config.Kinds.find(at.Policy.Kind)
 	rest := p.schemas[kind.Kind].with(o, at.Omitted, kind.New())
-	out := p.translate(c, at.usage, rest)
+	out := p.translate(c, at.usage, rest, nil)
 	out.declaration, out.Retuned = whole.declaration, out.Tuned && !reflect.DeepEqual(kind.Tuning(rest), kind.Tuning(o))
 	for i, chain := range out.Chains {
 		if !slices.ContainsFunc(whole.Chains, func(w stage.Chain) bool { return reflect.DeepEqual(w, chain) }) {
@@ -191,10 +191,10 @@ func (p *Policies) compilePart(c *incremental.Node, at part) compiled {
 }
 
 // translate calls [Kind.Compile], and names the chains.
-func (p *Policies) translate(c *incremental.Node, at usage, o object.Object) compiled {
+func (p *Policies) translate(c *incremental.Node, at usage, o object.Object, inline *Inline) compiled {
 	var out compiled
 	kind := p.config.Kinds.find(at.Policy.Kind)
-	out.Effect = kind.Compile(o, Env{config: p.config, node: c, group: kind.Resource.Group, at: at, out: &out})
+	out.Effect = kind.Compile(o, Env{config: p.config, node: c, group: kind.Resource.Group, at: at, out: &out, inline: inline})
 	if !out.usable() {
 		return compiled{Effect: Effect{Invalid: out.Invalid, Refs: out.Refs}, Referenced: out.Referenced}
 	}

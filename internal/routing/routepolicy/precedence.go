@@ -14,7 +14,8 @@ type effective struct {
 	compiled
 	omitted fieldSet
 	// layer orders the policies of a kind that fails closed. All checks of a layer run before those of the next.
-	layer int
+	layer  int
+	inline *Inline // nil for a policy that is an object
 }
 
 // applied returns the settings that apply.
@@ -27,6 +28,7 @@ type resolver struct {
 	at     Site
 	kind   Kind
 	schema schema
+	own    []effective // the route's inline policy of the kind, if any
 }
 
 // effective returns the policies of a rule. For each kind, the binding policies come first, from the least
@@ -34,12 +36,17 @@ type resolver struct {
 // to HTTPS.
 func (p *Policies) effective(c *incremental.Node, at Site, rule string, toHTTPS bool) []effective {
 	targets := at.Targets(rule)
-	if !p.targetRoute(c, at.Route) { // each lookup of a target is a node in the graph
+	var inline []Inline
+	switch {
+	case at.Inline != nil:
+		inline, targets = at.Inline(rule), at.Targets("")
+	case !p.targetRoute(c, at.Route): // each lookup of a target is a node in the graph
 		targets = slices.DeleteFunc(targets, func(t policy.Target) bool { return t.Object == at.Route })
 	}
 	var list []effective
 	for _, kind := range p.config.Kinds {
 		r := resolver{Policies: p, node: c, at: at, kind: kind, schema: p.schemas[kind.Kind]}
+		r.own = r.compileInline(inline)
 		for _, e := range r.bind(r.inherit(targets)) {
 			if e = r.narrow(e, toHTTPS); e.usable() || e.FailClosed {
 				list = append(list, e)
@@ -51,6 +58,12 @@ func (p *Policies) effective(c *incremental.Node, at Site, rule string, toHTTPS 
 
 // candidates returns the policies of a target. It passes over an unusable policy, unless it fails closed.
 func (r resolver) candidates(t policy.Target) (list []effective) {
+	if r.at.Inline != nil && t.Object == r.at.Route {
+		return r.own
+	}
+	if r.at.Inline != nil && !r.targetParent.Get(r.node, t.Object) { // one dependency serves all kinds and sections
+		return nil
+	}
 	for _, name := range r.attached.Get(r.node, kindTarget{r.kind.Kind, t}) {
 		k := name.Object(r.kind.Kind)
 		if of := r.compiled.Get(r.node, usage{Policy: k, Gateway: r.at.Gateway}); of.usable() || of.FailClosed {
@@ -129,6 +142,8 @@ func (r resolver) narrow(e effective, toHTTPS bool) effective {
 	case e.omitted == 0 || !e.usable():
 	case e.applied() == 0:
 		e.compiled = compiled{declaration: e.declaration}
+	case e.inline != nil:
+		e.compiled = r.translateInline(*e.inline, e.omitted)
 	default:
 		e.compiled = r.partial.Get(r.node, part{usage{Policy: e.Policy, Gateway: r.at.Gateway}, e.omitted})
 	}

@@ -126,7 +126,9 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 			r := m.Route()
 			out.Final = out.Final || r.MatchesEverything()
 			for _, p := range r.Policies {
-				out.Origin = append(out.Origin, p.Policy)
+				if !p.Inline {
+					out.Origin = append(out.Origin, p.Policy)
+				}
 			}
 		}
 	}

@@ -21,11 +21,14 @@ import (
 type forward struct {
 	table key.Table
 	route object.Key
+	host  string // only for an Ingress that passes a host of an HTTPS listener through
 }
 
 // name returns the name of the route's TCP proxy. It includes the route, so that the filter chains change,
 // and drain their connections, when another route takes over.
-func (f forward) name() string { return f.table.Name + "|" + f.route.String() }
+func (f forward) name() string {
+	return strings.TrimSuffix(f.table.Name+"|"+f.route.String()+"|"+f.host, "|")
+}
 
 // forwardedHost is a host of a layer 4 listener, and the route that serves it.
 type forwardedHost struct {
@@ -37,7 +40,7 @@ type forwardedHost struct {
 // recompute the listener.
 func (tr *translator) addForward(c *incremental.Node, h key.Host, k object.Key, targets []route.Target) {
 	tr.forwardedHosts.Put(c, h.Table, forwardedHost{h.Host, k}, none{})
-	tr.forwards.Put(c, forward{h.Table, k}, none{}, targets)
+	tr.forwards.Put(c, forward{table: h.Table, route: k}, none{}, targets)
 }
 
 // forwardResources returns the resources that serve a route on a listener, or nil if the listener is not served.
@@ -49,7 +52,7 @@ func (tr *translator) forwardResources(c *incremental.Node, t key.Table, k objec
 	if t.UDP {
 		return listener // includes the endpoints
 	}
-	return slices.Concat(listener, tr.tcpProxy.Get(c, forward{t, k}))
+	return slices.Concat(listener, tr.tcpProxy.Get(c, forward{table: t, route: k}))
 }
 
 func (tr *translator) streamTelemetry(t key.Table) hcm.Stream {
@@ -64,7 +67,7 @@ func (tr *translator) computeTCPProxy(c *incremental.Node, k forward) []resource
 		return nil
 	}
 	m := envoy.TCPProxy{
-		Name: k.name(), Telemetry: tr.streamTelemetry(k.table), Terminates: len(l.Chains[i].Secrets) > 0,
+		Name: k.name(), Telemetry: tr.streamTelemetry(k.table), Terminates: len(l.Chains[i].Secrets) > 0 && k.host == "",
 		IdleTimeout: tr.gateway.Get(c, k.table.Gateway).Clients.HTTP.IdleTimeout, Origin: []object.Key{k.route},
 	}
 	m.Telemetry.Route = k.route.String()
@@ -122,9 +125,9 @@ func (tr *translator) streams(c *incremental.Node, ch chain, gw resolvedGateway)
 	for host, k := range routes {
 		s := stream(ch.Table, host)
 		if len(candidates) == 0 {
-			s.Proxy = forward{ch.Table, k}.name()
+			s.Proxy = forward{table: ch.Table, route: k}.name()
 		} else if clients := tr.clientsOf(c, ch.Table.Port, gw, host); clients.Rejected.IsZero() {
-			s.Proxy = forward{ch.Table, k}.name()
+			s.Proxy = forward{table: ch.Table, route: k}.name()
 			s.Secrets, s.Clients, s.MinTLS13 = certs.Covering(candidates, host), clients.ClientCertificates, gw.Clients.MinTLS13
 		}
 		list = append(list, s)
@@ -170,7 +173,7 @@ func (tr *translator) publishUDP(c *incremental.Node, t key.Table, l listener, g
 	m := envoy.UDPEndpoints{Cluster: t.Name, Origin: slices.Clone(l.Origin)}
 	for h := range tr.forwardedHosts.All(c, t) { // at most one
 		m.Origin = append(m.Origin, h.route)
-		for _, target := range tr.forwards.All(c, forward{t, h.route})[none{}] {
+		for _, target := range tr.forwards.All(c, forward{table: t, route: h.route})[none{}] {
 			var ends envoy.Endpoints
 			if target.Service != (key.Service{}) {
 				ends = tr.clusters.Get(c, target.Service).UDP

@@ -246,6 +246,7 @@ func (tr *translator) computeEnvoyListener(c *incremental.Node, k key.Port) []re
 		}
 		m := tr.chain(ch, gw)
 		m.PerHost = tr.tables.PerHost(c, ch.Table)
+		streams = append(streams, tr.addHostChains(c, ch.Table, &m)...)
 		chains = append(chains, m)
 	}
 	var put []resource.Name

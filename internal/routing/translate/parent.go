@@ -3,6 +3,7 @@ package translate
 import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/gateway"
@@ -40,7 +41,8 @@ func (tr *translator) computeRouteParent(c *incremental.Node, k key.Parent) rout
 	parent, clients := tr.parent.Get(c, gw), tr.gateway.Get(c, gw).Clients
 	return route.Parent{
 		Managed: parent.Managed, Served: parent.Served, Scopes: parent.Scopes, Gateway: gw, Sections: parent.ByParent[k],
-		HTTP: hcm.Config{Settings: clients.HTTP, TrustedHops: clients.TrustedHops, Collector: !tr.config.Collector.IsZero()},
+		ProxyProtocol: clients.ProxyProtocol.Mode != envoy.ProxyOff,
+		HTTP:          hcm.Config{Settings: clients.HTTP, TrustedHops: clients.TrustedHops, Collector: !tr.config.Collector.IsZero()},
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 // publishSecret publishes a certificate in a scope where a listener or cluster uses it.
 func (tr *translator) publishSecret(c *incremental.Node, k key.Scoped[key.Name]) none {
-	tr.put(c, k.Scope, tr.credentials.Secret(c, k.Of).Resource)
+	tr.put(c, k.Scope, tr.credentials.SecretOfAnyType(c, k.Of).Resource)
 	return none{}
 }
 

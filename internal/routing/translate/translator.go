@@ -8,6 +8,7 @@
 //
 //	routeParent, listener ───┬─► [route] ─┬─► hosts, route scopes [table] ────────────────────────► resources
 //	[routepolicy] ───────────┤            ├─► layer 4 targets, for envoyListener and tcpProxy
+//	[ingress] ───────────────┤            ├─► hostTLS, for envoyListener and tcpProxy
 //	Services [meshroute] ────┘            ├─► routes of Service ports [meshroute] ────────────────► resources
 //	                                      └─► backends [cluster] ─┬───────────────────────────────► resources
 //	                                                              └─► CA bundles [backendtls] ────► resources
@@ -22,7 +23,6 @@ package translate
 import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
@@ -36,6 +36,7 @@ import (
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/infra"
+	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/report"
@@ -115,6 +116,7 @@ type translator struct {
 	backendTLS    *backendtls.Policies
 	clusters      *cluster.Clusters
 	routePolicies *routepolicy.Policies
+	ingresses     *ingress.Ingresses
 	routes        *route.Routes
 	tables        *table.Tables
 	layers        *rtds.Layers
@@ -135,6 +137,11 @@ type translator struct {
 	forwardedHosts incremental.Group[key.Table, forwardedHost, none]
 	forwards       incremental.Group[forward, none, []route.Target]
 	tcpProxy       *incremental.Collection[forward, []resource.Name]
+
+	// The TLS settings of Ingresses.
+	hostChains    incremental.Group[key.Table, string, hostChain]
+	httpsListener *incremental.Collection[key.Table, httpsListener]
+	hostTLS       *incremental.Collection[key.Host, decidedTLS]
 
 	class         *incremental.Collection[key.Name, class]
 	candidate     *incremental.Collection[key.Name, resolvedGateway]
@@ -168,6 +175,7 @@ func (tr *translator) addCollections() {
 	tr.namespaces = workload.NewNamespaces(s, tr.entries, tr.config.Mesh, mesh.Policy{
 		ReleaseNamespace: tr.config.ReleaseNamespace, Watched: tr.config.Namespaces, ExcludedRuntimeClasses: tr.config.MeshExcludedRuntimeClasses,
 	})
+	tr.ingresses = ingress.New(s, tr.entries)
 	tr.class = incremental.NewCollection(s, tr.computeClass)
 	tr.ancestors = policy.NewAncestors(s, tr.entries, tr.config.ControllerName)
 	tr.set = incremental.NewCollection(s, tr.computeSet)
@@ -187,22 +195,22 @@ func (tr *translator) addCollections() {
 	tr.clusters = cluster.New(s, cluster.Config{
 		Entries: tr.entries, Credentials: tr.credentials, Policies: tr.backendTLS, SharedWorkers: tr.config.SharedWorkers, Guard: tr.config.Guard, Mesh: peers,
 		Settings: func(c *incremental.Node, n key.Name) gateway.Backends { return tr.gateway.Get(c, n).Backends },
-		Tuning: func(c *incremental.Node, policies []object.Key) envoy.Tuning {
-			return tr.config.RoutePolicyKinds.Tuning(tr.entries, c, policies)
-		},
+		Tuning:   tr.tuning,
 	})
 	tr.routePolicies = routepolicy.New(s, routepolicy.Config{Kinds: tr.config.RoutePolicyKinds, Entries: tr.entries, Clusters: tr.clusters})
 	tr.addRoutes(route.Config{
 		Kinds: tr.config.RouteKinds, ControllerName: tr.config.ControllerName, SharedMemory: tr.config.SharedMemory,
 		Entries: tr.entries, Clusters: tr.clusters, Policies: tr.routePolicies, Parent: tr.routeParent.Get, Listener: tr.listenerFor,
-		Forward: tr.addForward, ForwardResources: tr.forwardResources,
+		Ingresses: tr.ingresses, Credentials: tr.credentials, Forward: tr.addForward, ForwardResources: tr.forwardResources,
 		RouteScope: func(c *incremental.Node, h key.Host) []resource.Name { return tr.tables.Scope(c, h) },
-		Serve: func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.PackedMatch, incomplete bool) {
-			// An invalid match could have selected any request, so no request for the host may fall through.
-			tr.tables.Routes.Put(c, h, k, table.Contribution{Matches: matches, Final: incomplete, Origin: k})
+		Serve: func(c *incremental.Node, h key.Host, k object.Key, matches []httprule.PackedMatch, final bool) {
+			tr.tables.Routes.Put(c, h, k, table.Contribution{Matches: matches, Final: final, Origin: k})
 		},
 	})
 	tr.tables = table.New(s, tr.tableUsage, tr.putOne)
+	tr.httpsListener = incremental.NewCollection(s, tr.computeHTTPSListener)
+	tr.hostTLS = incremental.NewCollection(s, tr.computeHostTLS)
+	tr.routes.TLS.PinKeys(tr.hostTLS)
 	tr.envoyListener = incremental.NewCollection(s, tr.computeEnvoyListener)
 	tr.tcpProxy = incremental.NewCollection(s, tr.computeTCPProxy)
 	tr.layers = rtds.New(s, rtds.Config{
@@ -231,6 +239,7 @@ func (tr *translator) addCollections() {
 	for _, k := range tr.config.RouteKinds {
 		tr.entries.RootByKey(k.Kind, reportRoute)
 	}
+	tr.reportIngresses()
 	tr.entries.Root(object.MeshConfig, incremental.NewCollection(s, tr.reportMeshConfig))
 	tr.entries.Root(object.AccessPolicy, incremental.NewCollection(s, tr.reportAccessPolicy))
 }

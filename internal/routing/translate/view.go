@@ -10,6 +10,7 @@ import (
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/credential"
 	"aether.io/aether/internal/routing/gateway"
+	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
@@ -31,6 +32,10 @@ type View interface { //nolint:interfacebloat // see Translator
 	Certificates(gw key.Name, s gateway.Section, serverName string) hcm.Certificates
 	// Bindings returns the results of a route's parentRefs for one Gateway.
 	Bindings(k object.Key, gw key.Name) []route.Binding
+	// Ingress returns the expansion of an Ingress, or false if it belongs to another controller.
+	Ingress(n key.Name) (route.Expansion, bool)
+	// IngressTLS returns how Ingresses change the TLS connections of an HTTPS listener for a server name.
+	IngressTLS(t key.Table, serverName string) IngressTLS
 	// Cluster returns a cluster that a route uses.
 	Cluster(k key.Service) cluster.Cluster
 	// Status returns the status of an object. It is zero if this controller reports none.
@@ -98,7 +103,7 @@ func (v view) Forward(t key.Table, serverName string) (Forward, bool) {
 	if !found {
 		return Forward{}, false
 	}
-	return Forward{k, v.tr.forwards.All(v.c, forward{t, k})[none{}]}, true
+	return Forward{k, v.tr.forwards.All(v.c, forward{table: t, route: k})[none{}]}, true
 }
 
 func (v view) Clients(port key.Port, serverName string) credential.Clients {
@@ -120,6 +125,23 @@ func (v view) Certificates(gw key.Name, s gateway.Section, serverName string) hc
 
 func (v view) Bindings(k object.Key, gw key.Name) []route.Binding {
 	return v.tr.routes.Bindings(v.c, k, gw)
+}
+
+func (v view) Ingress(n key.Name) (route.Expansion, bool) { return v.tr.routes.Expand(v.c, n) }
+
+// IngressTLS describes the filter chain that Ingresses add for a host. It is zero if they add none.
+type IngressTLS struct {
+	envoy.CertificateGroup
+	Passthrough Forward // zero if the proxy terminates TLS
+}
+
+func (v view) IngressTLS(t key.Table, serverName string) IngressTLS {
+	for _, pattern := range hostname.Patterns(serverName) {
+		if h, exists := v.tr.hostChains.Get(v.c, t, pattern); exists {
+			return IngressTLS{h.Group, Forward{h.Proxy.route, v.tr.forwards.All(v.c, h.Proxy)[none{}]}}
+		}
+	}
+	return IngressTLS{}
 }
 
 func (v view) Cluster(k key.Service) cluster.Cluster { return v.tr.clusters.Get(v.c, k) }

@@ -99,10 +99,16 @@ func (c *compiler) basic(spec *configv1.BasicAuth) *auth.Basic {
 	if spec.UserHeader != "" {
 		out.UserHeader = c.identityHeader("spec.basic.userHeader", spec.UserHeader)
 	}
-	c.secret("spec.basic.secretRef", spec.SecretRef, []string{configv1.BasicAuthKey, configv1.BasicAuthAlternateKey}, func(value []byte) (err error) {
+	const path = "spec.basic.secretRef"
+	parse := func(value []byte) (err error) {
 		out.Users, err = htpasswd.Parse(value)
 		return err
-	})
+	}
+	if c.env.Options().UserPerEntry {
+		c.userEntries(path, spec.SecretRef, parse)
+	} else {
+		c.secret(path, spec.SecretRef, []string{configv1.BasicAuthKey, configv1.BasicAuthAlternateKey}, parse)
+	}
 	return out
 }
 

@@ -1,7 +1,9 @@
 package authpolicy
 
 import (
+	"bytes"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -21,6 +23,18 @@ func (c *compiler) secret(path string, ref configv1.AuthObjectReference, entries
 			if value, has := s.Data[entry]; has {
 				from.entry, from.value = entry, value
 			}
+		}
+	}
+	c.read(from, parse)
+}
+
+// userEntries is like secret for a Secret that has a password hash under the name of each user.
+func (c *compiler) userEntries(path string, ref configv1.AuthObjectReference, parse func([]byte) error) {
+	from := source{path: path, kind: object.Secret, name: string(ref.Name), entry: "for a user", reason: configv1.AuthPolicyReasonInvalidSecretRef}
+	if s, exists := c.env.Secret(from.name); exists {
+		from.exists = true
+		for _, user := range slices.Sorted(maps.Keys(s.Data)) {
+			from.value = fmt.Appendf(from.value, "%s:%s\n", user, bytes.TrimSpace(s.Data[user]))
 		}
 	}
 	c.read(from, parse)

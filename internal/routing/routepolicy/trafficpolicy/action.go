@@ -24,14 +24,14 @@ const preflightMaxAge = 600
 func action(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) (a httprule.Action, problem condition.Problem) {
 	note := func(field string, err error) { problem = cmp.Or(problem, invalid(field, err)) }
 	for i, in := range spec.Redirects {
-		c, err := capture(in.Rewrite, &route.Redirect{
+		c, err := capture(in.Rewrite, env, &route.Redirect{
 			Scheme: ptr.Deref(in.Scheme, ""), Host: string(ptr.Deref(in.Hostname, "")), Port: count(in.Port, 0), Status: count(in.StatusCode, 302),
 		})
 		a.Redirects = append(a.Redirects, c)
 		note(fmt.Sprintf("redirects[%d]", i), err)
 	}
 	for i, in := range spec.Rewrites {
-		c, err := capture(in, nil)
+		c, err := capture(in, env, nil)
 		a.Rewrites = append(a.Rewrites, c)
 		note(fmt.Sprintf("rewrites[%d]", i), err)
 	}
@@ -61,8 +61,10 @@ func action(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) (a httprule.
 	return a, problem
 }
 
-func capture(in trafficv1.Rewrite, redirect *route.Redirect) (route.Capture, error) {
-	return route.NewCapture(route.CaptureConfig{Pattern: in.Pattern, Template: in.Path, DropQuery: in.DropQuery, Redirect: redirect})
+func capture(in trafficv1.Rewrite, env routepolicy.Env, redirect *route.Redirect) (route.Capture, error) {
+	return route.NewCapture(route.CaptureConfig{
+		Pattern: in.Pattern, Template: in.Path, DropQuery: in.DropQuery, Redirect: redirect, Decoded: env.Options().DecodedPaths,
+	})
 }
 
 // validate checks settings as if a rule had them.

@@ -1,6 +1,7 @@
 package trafficpolicy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/traffic"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/routepolicy"
 )
 
 const defaultMinBytes = 256
@@ -25,8 +27,11 @@ func defaultMediaTypes() []string {
 	}
 }
 
-func content(spec *trafficv1.TrafficPolicySpec) ([]stage.Chain, condition.Problem) {
+func content(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) ([]stage.Chain, condition.Problem) {
 	m := traffic.Content{MaxRequestBytes: uint64(count(spec.MaxRequestBodyKiB, 0)) << 10}
+	if m.MaxRequestBytes > 0 {
+		m.MaxRequestBytes = cmp.Or(options.MaxBodyBytes, m.MaxRequestBytes)
+	}
 	if c := spec.Compression; c != nil {
 		m.MinBytes, m.MediaTypes = count(c.MinBytes, defaultMinBytes), c.ContentTypes
 		if len(m.MediaTypes) == 0 {
@@ -40,13 +45,14 @@ func content(spec *trafficv1.TrafficPolicySpec) ([]stage.Chain, condition.Proble
 	return chains, invalid("compression", err)
 }
 
-func rateLimits(list []trafficv1.RateLimit) ([]stage.Chain, condition.Problem) {
+func rateLimits(list []trafficv1.RateLimit, status uint32) ([]stage.Chain, condition.Problem) {
 	limits := make([]traffic.RateLimit, 0, len(list))
 	for i, in := range list {
 		l, err := rateLimit(in)
 		if err != nil {
 			return nil, invalid(fmt.Sprintf("rateLimits[%d]", i), err)
 		}
+		l.Status = status
 		limits = append(limits, l)
 	}
 	chains, err := traffic.LimitChains(limits)

@@ -43,8 +43,8 @@ func specOf(o object.Object) *trafficv1.TrafficPolicySpec { return &o.(*trafficv
 
 // compile repeats the checks of the CRD that Envoy depends on, because a newer CRD may allow other values.
 func compile(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) routepolicy.Effect {
-	limits, badLimit := rateLimits(spec.RateLimits)
-	bodies, badBody := content(spec)
+	limits, badLimit := rateLimits(spec.RateLimits, env.Options().LimitStatus)
+	bodies, badBody := content(spec, env.Options())
 	defaults, badDefault := httprule.NewDefaults(timeouts(spec.Timeouts), retry(spec.Retry))
 	tuned, badTuning := tuning(spec)
 	changes, badAction := action(spec, env)

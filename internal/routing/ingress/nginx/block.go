@@ -1,0 +1,99 @@
+package nginx
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// block holds the directives of a snippet, or of a location or an if within one.
+type block struct {
+	text string // of a whole snippet
+
+	statements []statement // the directives that run in their order
+	added      []header    // add_header
+	response   []header    // more_set_headers and more_clear_headers
+	hidden     []string    // proxy_hide_header
+	proxied    []header    // proxy_set_header
+	input      []header    // more_set_input_headers and more_clear_input_headers
+	access     []accessRule
+	except     *limitExcept
+	locations  []snippetLocation
+
+	maxBody     *uint64
+	timeout     time.Duration
+	contentType string
+	internal    bool
+	// unsupported makes the requests that enter the block answer 503.
+	unsupported bool
+}
+
+// header is a change to a header. An empty value removes it.
+type header struct {
+	name, value string
+	literal     bool     // the value has no variables
+	statuses    []uint32 // if set, only responses with one of these change
+	field       string
+}
+
+// limitExcept holds the access rules for all methods but some.
+type limitExcept struct {
+	methods []string
+	access  []accessRule
+}
+
+// snippetLocation is a location block.
+type snippetLocation struct {
+	modifier, text string
+	pattern        pattern // only for the modifiers ~ and ~*
+	block          *block
+}
+
+type statementKind uint8
+
+const (
+	branches statementKind = iota // if
+	returns
+	rewrites
+	sets
+	breaks
+)
+
+// statement is a directive of nginx's rewrite module.
+type statement struct {
+	kind  statementKind
+	field string
+	line  int // 0 for an annotation that is no snippet
+
+	name    string  // the variable that is set or tested
+	op      string  // of a test: "", = or ~
+	negated bool    // the test has !
+	pattern pattern // of a test or a rewrite
+	text    string  // the operand, target, body or value, with variables
+	flag    string  // of a rewrite
+	status  int
+	body    *block
+}
+
+// then returns a block with the directives of b, followed by those of o. Either may be nil.
+func (b *block) then(o *block) *block {
+	if b == nil || o == nil {
+		return cmp.Or(b, o)
+	}
+	return &block{
+		statements: slices.Concat(b.statements, o.statements), added: slices.Concat(b.added, o.added), response: slices.Concat(b.response, o.response),
+		hidden: slices.Concat(b.hidden, o.hidden), proxied: slices.Concat(b.proxied, o.proxied), input: slices.Concat(b.input, o.input),
+		access: slices.Concat(b.access, o.access), except: cmp.Or(b.except, o.except), locations: slices.Concat(b.locations, o.locations),
+		maxBody: cmp.Or(b.maxBody, o.maxBody), timeout: cmp.Or(b.timeout, o.timeout), contentType: cmp.Or(b.contentType, o.contentType),
+		internal: b.internal || o.internal, unsupported: b.unsupported || o.unsupported,
+	}
+}
+
+// restricts reports whether ignoring the block could let more requests, or other values, reach a backend.
+func (b *block) restricts() bool {
+	if b == nil {
+		return false
+	}
+	return b.unsupported || b.internal || b.except != nil || len(b.access)+len(b.locations)+len(b.proxied)+len(b.input) > 0 ||
+		slices.ContainsFunc(b.statements, func(s statement) bool { return s.kind == returns || s.kind == rewrites || s.body.restricts() })
+}

@@ -1,0 +1,114 @@
+package route
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/store"
+)
+
+// crlKey is the entry of a Secret that lists revoked certificates.
+const crlKey = "ca.crl"
+
+func (x *ingressCompiler) env() expansion.Env {
+	clusters := x.config.Clusters
+	return expansion.Env{
+		Port: x.port,
+		Exists: func(n key.Name) bool {
+			_, exists := store.Get[*corev1.Service](x.config.Entries, x.node, n.Object(object.Service))
+			return exists
+		},
+		Serves: func(b expansion.Backend) bool {
+			s, problem := x.cluster(b, true, backend.Use{Forward: true})
+			return problem.IsZero() && clusters.HasEndpoints(x.node, s)
+		},
+		HasTLSPolicy: func(b expansion.Backend) bool {
+			port, _ := x.port(b)
+			return !clusters.Unverified(x.node, key.Service{Service: b.Service, Port: uint32(port)}).Unverified
+		},
+		CAProblem: func(n key.Name) string {
+			k := n.Object(object.Secret)
+			if s, exists := store.Get[*corev1.Secret](x.config.Entries, x.node, k); exists && len(s.Data[crlKey]) > 0 {
+				return "has the entry " + crlKey + ", but revocation lists are not supported"
+			}
+			return x.config.Credentials.Bundle(x.node, k).Problem
+		},
+		ResponseHeadersKiB: func() uint32 { return clusters.ResponseHeadersKiB(x.node, x.gateway) },
+	}
+}
+
+// port returns the number of a backend's port.
+func (x *ingressCompiler) port(b expansion.Backend) (int32, condition.Problem) {
+	if b.Port != 0 {
+		return b.Port, condition.Problem{}
+	}
+	s, exists := store.Get[*corev1.Service](x.config.Entries, x.node, b.Service.Object(object.Service))
+	if !exists {
+		return 0, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", b.Service)
+	}
+	for _, p := range s.Spec.Ports {
+		if cmp.Or(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP && (b.PortName == "" || p.Name == b.PortName) {
+			return p.Port, condition.Problem{}
+		}
+	}
+	return 0, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port named %q", b.Service, b.PortName)
+}
+
+// cluster returns the cluster of a backend. It is zero if the port is unknown.
+func (x *ingressCompiler) cluster(b expansion.Backend, unverified bool, use backend.Use) (key.Service, condition.Problem) {
+	port, problem := x.port(b)
+	if !problem.IsZero() {
+		return key.Service{}, problem
+	}
+	s := key.Service{Service: b.Service, Port: uint32(port)}
+	if unverified {
+		s = x.config.Clusters.Unverified(x.node, s)
+	}
+	return x.config.Clusters.Select(x.node, s, x.gateway, use)
+}
+
+func (x *ingressCompiler) streamCluster(b expansion.Backend) (key.Service, condition.Problem) {
+	port, problem := x.port(b)
+	if !problem.IsZero() {
+		return key.Service{}, problem
+	}
+	return x.config.Clusters.Select(x.node, key.Service{Service: b.Service, Port: uint32(port), Traffic: key.Stream}, x.gateway, backend.Use{Protocol: envoy.TCP})
+}
+
+// backends resolves the backends of a rule, and adds them to its set and to the binding. An invalid backend keeps
+// its share of the requests.
+func (x *ingressCompiler) backends(rule *expansion.Rule, set *httprule.Set, to *binding) (list []envoy.WeightedBackend) {
+	use := backend.Use{Forward: true}
+	if rule.HTTP2 {
+		use.Protocol = envoy.HTTP2
+	}
+	for _, b := range rule.Backends {
+		field := cmp.Or(b.Field, expansion.FieldOf(rule.Name))
+		s, problem := x.cluster(b, rule.Traffic != nil && rule.Traffic.BackendTLS != nil, use)
+		if s != (key.Service{}) && !slices.Contains(to.Compiled.Referenced, s.Base()) {
+			to.Compiled.Referenced = append(to.Compiled.Referenced, s.Base())
+		}
+		if !problem.IsZero() {
+			x.add(string(gatewayv1.RouteConditionResolvedRefs), problem.At("%s", field))
+			list = append(list, envoy.WeightedBackend{Weight: b.Weight})
+			continue
+		}
+		if list = append(list, envoy.WeightedBackend{Cluster: s.Cluster(), Weight: b.Weight}); !slices.Contains(set.Backends, s) {
+			set.Backends = append(set.Backends, s)
+		}
+		if b.Weight > 0 && !slices.Contains(to.Compiled.Weighted, s) {
+			to.Compiled.Weighted, to.Ingress.Fields = append(to.Compiled.Weighted, s), append(to.Ingress.Fields, field)
+		}
+	}
+	return list
+}
