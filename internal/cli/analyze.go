@@ -16,6 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
@@ -26,6 +27,7 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/source/loader"
 )
 
@@ -47,8 +49,8 @@ func analyzeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "analyze FILE|DIR|-...|-A",
 		Short: "Check manifests or a live cluster for configuration problems",
-		Long: `Check Gateway API objects, MeshConfigs and the objects they reference. Arguments can be files,
-directories (searched recursively for .yaml, .yml and .json files) or - for standard input.
+		Long: `Check Gateway API objects, Ingresses, MeshConfigs and the objects they reference. Arguments can be
+files, directories (searched recursively for .yaml, .yml and .json files) or - for standard input.
 Files that hold no manifest, such as Helm values, are skipped.
 
 Each document is validated as an API server would validate it. The command then runs the
@@ -61,6 +63,10 @@ settings if it can reach the controller. Resources you lack permission to list a
 assumed to exist. The controller's pod shows the quotas, and whether the mesh and dedicated
 Gateways are enabled. For files, the default quotas apply and both are assumed to be enabled,
 except with --standalone.
+
+Each Ingress is reported as identical, different or unsupported, compared with ingress-nginx.
+Aether need not be installed: for the Ingresses of ingress-nginx, the command assumes an
+IngressClass with the dialect IngressNginx.
 
 Each finding has a stable code and, where known, a file, line and field. Run
 "aetherctl explain CODE" for details.
@@ -121,6 +127,7 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 	s.BoolVar(&a.c.System.OTelLogs, "logs-enabled", false, "value of the chart's otel.logs, which MeshConfigs inherit")
 	s.Float64Var(&a.c.System.TraceSampleRate, "trace-sample-rate", otlpflag.DefaultSampleRate, "value of the chart's otel.traceSampleRate, which MeshConfigs inherit")
 	s.BoolVar(&a.c.System.TraceExport, "trace-export", false, "value of the chart's otel.traceExport, which MeshConfigs inherit")
+	a.prefixFlag(cmd)
 	s.StringVar(&a.failOn, "fail-on", string(code.Error), "lowest severity that causes exit status 1: error, warning, info or never")
 	s.StringSliceVar(&a.ignore, "ignore", nil, "finding codes to leave out of the report")
 	outputFlag(cmd, &a.output, ", a list of findings")
@@ -128,6 +135,20 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 		cmd.MarkFlagsMutuallyExclusive("all", only)
 	}
 	return cmd
+}
+
+// prefixFlag adds the flag for the annotation prefix of the assumed IngressClass.
+func (a *analysis) prefixFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&a.c.Assumed.Ingress.AnnotationPrefix, "annotation-prefix", "",
+		"prefix of the annotations of Ingresses, if an IngressClass is assumed (default "+nginx.DefaultPrefix+")")
+}
+
+// checkPrefix rejects an annotation prefix that IngressParameters cannot have.
+func (a *analysis) checkPrefix() error {
+	if prefix := a.c.Assumed.Ingress.AnnotationPrefix; prefix != "" && len(validation.IsDNS1123Subdomain(prefix)) > 0 {
+		return fmt.Errorf("invalid --annotation-prefix %q: use a DNS name without a slash, such as ingress.kubernetes.io", prefix)
+	}
+	return nil
 }
 
 // systemFlags are the flags that set the system values that MeshConfigs inherit.
@@ -286,25 +307,29 @@ func (a *analysis) check() error {
 		}
 	}
 	a.c.ControllerName, a.c.Now = controllerName, time.Now()
-	return nil
+	return a.checkPrefix()
 }
 
 // report analyzes documents and prints the findings.
 func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
-	list, err := analyze.Run(a.c, documents)
+	result, err := analyze.Translate(a.c, documents)
 	if err != nil {
 		return err
 	}
-	list = filter(list, func(f analyze.Finding) bool {
-		return !slices.ContainsFunc(a.ignore, func(id string) bool { c, _ := code.Find(id); return c.ID == f.Code })
-	})
+	wanted := func(f analyze.Finding) bool {
+		return !slices.ContainsFunc(a.ignore, func(id string) bool { return strings.EqualFold(id, string(f.Code)) })
+	}
+	list, verdicts := filter(result.Findings, wanted), filter(result.Verdicts, wanted)
 	if a.output == "json" {
-		if err := printJSON(out, append([]analyze.Finding{}, list...)); err != nil {
+		if err := printJSON(out, append(append([]analyze.Finding{}, list...), verdicts...)); err != nil {
 			return err
 		}
 	} else {
 		for _, f := range list {
 			fmt.Fprintln(out, printer.OneLine(formatFinding(f)))
+		}
+		for _, f := range verdicts {
+			fmt.Fprintln(out, printer.OneLine(formatVerdict(f)))
 		}
 		fmt.Fprintln(out, summary(list, len(filter(documents, isManifest))))
 	}
@@ -339,6 +364,11 @@ func formatFinding(f analyze.Finding) string {
 		}
 	}
 	return text
+}
+
+// formatVerdict formats the verdict for an Ingress, or the counts of the verdicts.
+func formatVerdict(f analyze.Finding) string {
+	return strings.TrimPrefix(f.Object+": "+f.Message, ": ")
 }
 
 // summary returns a line with the number of findings of each severity.

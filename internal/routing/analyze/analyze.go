@@ -47,6 +47,8 @@ type Config struct {
 	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these
 	// kinds.
 	Unlisted map[object.Kind]string
+	// Assumed configures the IngressClass for the Ingresses that no class of Aether serves.
+	Assumed Assumption
 }
 
 // Limits holds the settings of an installation that reject valid objects. See [routing.Config].
@@ -108,6 +110,9 @@ type Finding struct {
 	Line     int           `json:"line,omitempty"` // 1-based; 0 if unknown
 	Message  string        `json:"message"`
 	Affects  []string      `json:"affects,omitempty"` // the served objects on which Object has no effect
+
+	Verdict   Verdict        `json:"verdict,omitempty"`   // only with [code.IngressVerdict]
+	Ingresses *VerdictCounts `json:"ingresses,omitempty"` // only with [code.IngressSummary]
 }
 
 // Run analyzes documents and returns findings sorted by file, line, object, path and code. It returns
@@ -122,7 +127,10 @@ func Run(c Config, documents []Document) ([]Finding, error) {
 
 // Translation holds the findings of an analysis, and the routing graph that they come from.
 type Translation struct {
-	Findings  []Finding
+	Findings []Finding
+	// Verdicts has an entry for each Ingress that is invalid or has a class of Aether, and then one with their
+	// counts. It is empty if there is no such Ingress.
+	Verdicts []Finding
 	Graph     *routing.Graph
 	Objects   map[object.Key]object.Object // the valid input objects and the stubs
 	Stubs     map[object.Key]bool
@@ -138,14 +146,16 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	}
 	a.readReferences()
 	a.compileRoutes()
+	a.readIngresses()
 	a.addStubs()
 	if err := a.runGraph(); err != nil {
 		return nil, err
 	}
+	a.lintExternalNames()
 	a.lint()
 	a.lintTargets()
 	a.lintContainerPorts(documents)
-	return &Translation{Findings: a.sorted(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents}, nil
+	return &Translation{Findings: a.sorted(), Verdicts: a.verdicts(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents}, nil
 }
 
 // analysis holds the state of one call to Run.
@@ -163,6 +173,8 @@ type analysis struct {
 	statuses  map[object.Key]routing.Status
 	tables    map[scopedName]*resource.Resource // the generated route scopes
 	findings  []Finding
+
+	assumedParameters []object.Key // the GatewayParameters of the stub Gateways
 }
 
 func newAnalysis(c Config, documents []Document) *analysis {
@@ -251,7 +263,10 @@ func (d *Document) classify(w LoadProblem) (code.ID, code.Severity) {
 }
 
 // add records a finding at its location in a document.
-func (a *analysis) add(d *Document, f Finding) {
+func (a *analysis) add(d *Document, f Finding) { a.findings = append(a.findings, d.locate(f)) }
+
+// locate sets the object, file and line of a finding.
+func (d *Document) locate(f Finding) Finding {
 	f.File = d.File
 	if d.Key != (object.Key{}) {
 		f.Object = d.Key.String()
@@ -261,7 +276,7 @@ func (a *analysis) add(d *Document, f Finding) {
 	if d.Line != nil {
 		f.Line = d.Line(f.Path)
 	}
-	a.findings = append(a.findings, f)
+	return f
 }
 
 // report records a finding for an input object.
@@ -294,13 +309,16 @@ func (a *analysis) severity(id code.ID) code.Severity {
 	return code.Warning
 }
 
-func (a *analysis) sorted() []Finding {
+func (a *analysis) sorted() []Finding { return sortFindings(a.findings) }
+
+// sortFindings sorts a list in place and removes duplicates.
+func sortFindings(list []Finding) []Finding {
 	compare := func(x, y Finding) int {
 		return cmp.Or(cmp.Compare(x.File, y.File), cmp.Compare(x.Line, y.Line), cmp.Compare(x.Object, y.Object),
 			cmp.Compare(x.Path, y.Path), cmp.Compare(x.Code, y.Code), cmp.Compare(x.Message, y.Message))
 	}
-	slices.SortStableFunc(a.findings, compare)
-	return slices.CompactFunc(a.findings, func(x, y Finding) bool { return compare(x, y) == 0 })
+	slices.SortStableFunc(list, compare)
+	return slices.CompactFunc(list, func(x, y Finding) bool { return compare(x, y) == 0 })
 }
 
 // location formats the location of a document.

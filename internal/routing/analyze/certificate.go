@@ -22,7 +22,7 @@ const expiryWarning = 30 * 24 * time.Hour
 func (a *analysis) lintCertificates() {
 	dated := map[object.Key]bool{}
 	for _, r := range a.refs {
-		leaf := a.leaf(r.To)
+		leaf := a.leaf(r)
 		if leaf == nil || dated[r.To] {
 			continue
 		}
@@ -44,9 +44,9 @@ func (a *analysis) lintCertificates() {
 }
 
 // leaf returns the leaf certificate of an input Secret, or nil if it cannot be parsed.
-func (a *analysis) leaf(k object.Key) *x509.Certificate {
-	s, is := a.objects[k].(*corev1.Secret)
-	if !is || a.stubs[k] || s.Type != corev1.SecretTypeTLS {
+func (a *analysis) leaf(r reference) *x509.Certificate {
+	s, is := a.objects[r.To].(*corev1.Secret)
+	if !is || a.stubs[r.To] || s.Type != corev1.SecretTypeTLS && r.Use != hostCertificate { // an Ingress can use any type
 		return nil
 	}
 	block, _ := pem.Decode(s.Data[corev1.TLSCertKey])
@@ -83,7 +83,7 @@ func (a *analysis) lintHostname(k object.Key, at string, hostname *gatewayv1.Hos
 		if r.From != k || !strings.HasPrefix(r.Path, at+".tls.certificateRefs[") {
 			continue
 		}
-		leaf := a.leaf(r.To)
+		leaf := a.leaf(r)
 		if leaf == nil || leaf.VerifyHostname(probe(string(*hostname))) == nil || covers(leaf, string(*hostname)) {
 			return
 		}

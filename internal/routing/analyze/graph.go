@@ -53,7 +53,11 @@ func (a *analysis) runGraph() error {
 		changes = append(changes, object.Change{Key: k, Object: a.objects[k]})
 	}
 	wanted := a.apply(changes).Infrastructure
-	if !a.c.Live && !a.c.Standalone {
+	if a.c.Live { // the other Gateways have real Services
+		wanted = maps.Clone(wanted)
+		maps.DeleteFunc(wanted, func(gw key.Name, _ *infra.Spec) bool { return !a.stubs[gw.Object(object.Gateway)] })
+	}
+	if !a.c.Standalone {
 		a.apply(a.gatewayServices(wanted))
 	}
 	for _, k := range slices.SortedFunc(maps.Keys(a.statuses), object.Key.Compare) {
@@ -89,7 +93,7 @@ func (a *analysis) apply(changes []object.Change) routing.Delta {
 // addresses. It skips names that existing Services use.
 func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Spec) []object.Change {
 	var out []object.Change
-	next := int32(infra.FirstPort)
+	next := a.firstFreePort()
 	for _, gw := range slices.SortedFunc(maps.Keys(wanted), key.Name.Compare) {
 		f := wanted[gw]
 		if f == nil || f.Keep {
@@ -121,4 +125,17 @@ func (a *analysis) gatewayServices(wanted map[key.Name]*infra.Spec) []object.Cha
 		out = append(out, object.Change{Key: at, Object: s})
 	}
 	return out
+}
+
+// firstFreePort returns a port of the shared proxies above those that the Services of a cluster's Gateways target.
+func (a *analysis) firstFreePort() int32 {
+	next := int32(infra.FirstPort)
+	for _, o := range a.objects {
+		if s, is := o.(*corev1.Service); is && a.c.Live && s.Labels[infra.ManagedByLabel] == infra.FieldManager {
+			for _, port := range s.Spec.Ports {
+				next = max(next, port.TargetPort.IntVal+1)
+			}
+		}
+	}
+	return next
 }

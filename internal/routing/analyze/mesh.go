@@ -40,7 +40,7 @@ func (a *analysis) lintMeshConfig(k object.Key) {
 // anyGateway reports whether a namespace has a managed Gateway. An empty namespace means all.
 func (a *analysis) anyGateway(namespace string) bool {
 	for k, o := range a.objects {
-		if _, is := o.(*gatewayv1.Gateway); is && (namespace == "" || k.Namespace == namespace) && a.hasStatus(k) {
+		if _, is := o.(*gatewayv1.Gateway); is && !a.stubs[k] && (namespace == "" || k.Namespace == namespace) && a.hasStatus(k) {
 			return true
 		}
 	}

@@ -25,11 +25,15 @@ type reference struct {
 	UDP    bool  // Port is a UDP port
 	Parent bool  // From attaches to To
 	Open   bool  // all parents of the route From are Services in To's namespace, which the mesh then allows
+
+	// Only an Ingress sets these.
+	PortName string
+	Use      secretUse
 }
 
 // needsGrant reports whether the reference needs a ReferenceGrant.
 func (r reference) needsGrant() bool {
-	return !r.Parent && !r.Open && r.From.Namespace != "" && r.To.Namespace != "" && r.From.Namespace != r.To.Namespace
+	return !r.Parent && !r.Open && r.From.Kind != object.Ingress && r.From.Namespace != "" && r.To.Namespace != "" && r.From.Namespace != r.To.Namespace
 }
 
 // references returns the input's references to known kinds, sorted by object and field path. The

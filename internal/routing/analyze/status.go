@@ -42,6 +42,8 @@ func (a *analysis) translate(s routing.Status) {
 		}
 	case *gatewayv1.RouteStatus:
 		a.routeStatus(k, v)
+	case *report.IngressStatus:
+		a.ingressStatus(k, s.Causes)
 	case *gatewayv1.PolicyStatus:
 		if routing.IsRoutePolicy(k.Kind) {
 			a.routePolicy(k, s.Causes)
@@ -158,12 +160,16 @@ func remarkCode(reason string) code.ID {
 
 // condition records a finding for a failed condition and reports whether it did.
 func (a *analysis) condition(k object.Key, path string, c metav1.Condition) bool {
+	if isRoute(k.Kind) { // all route kinds share the codes of HTTPRoute
+		return a.conditionOf(object.HTTPRoute, k, path, c)
+	}
+	return a.conditionOf(k.Kind, k, path, c)
+}
+
+// conditionOf is like condition, but uses the codes of the given kind.
+func (a *analysis) conditionOf(kind object.Kind, k object.Key, path string, c metav1.Condition) bool {
 	if good(c) {
 		return false
-	}
-	kind := k.Kind
-	if isRoute(kind) { // all route kinds share the codes of HTTPRoute
-		kind = object.HTTPRoute
 	}
 	as, known := code.Of(a.codes, code.Condition{Kind: kind, Type: c.Type, Reason: c.Reason})
 	if !known {

@@ -90,10 +90,12 @@ func (a *analysis) addStub(r reference) {
 	case object.GatewayParameters:
 		o = &configv1.GatewayParameters{ObjectMeta: meta}
 	case object.Secret:
-		chain, key := stubKeyPair()
-		o = &corev1.Secret{ObjectMeta: meta, Type: corev1.SecretTypeTLS, Data: map[string][]byte{
-			corev1.TLSCertKey: chain, corev1.TLSPrivateKeyKey: key, certs.BundleKey: chain,
-		}}
+		s, is := old.(*corev1.Secret)
+		if !is {
+			s = &corev1.Secret{ObjectMeta: meta, Type: corev1.SecretTypeTLS, Data: map[string][]byte{}}
+		}
+		addEntries(s.Data, r.Use)
+		o = s
 	case object.ConfigMap:
 		chain, _ := stubKeyPair()
 		o = &corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{certs.BundleKey: string(chain)}}
@@ -110,9 +112,33 @@ func (a *analysis) addStub(r reference) {
 	a.objects[r.To], a.stubs[r.To] = o, true
 }
 
+// addEntries adds the entries for a use to the data of a stub Secret.
+func addEntries(data map[string][]byte, use secretUse) {
+	const hash = "{SHA}AAAAAAAAAAAAAAAAAAAAAAAAAAA=" // of no known password
+	switch use {
+	case passwordFile:
+		data[configv1.BasicAuthKey] = []byte("stand-in:" + hash)
+	case passwordEntries:
+		data["stand-in"] = []byte(hash)
+	case hostCertificate:
+		data[corev1.TLSCertKey], data[corev1.TLSPrivateKeyKey] = namelessKeyPair()
+	case anyCertificate:
+		if data[corev1.TLSCertKey] == nil {
+			data[corev1.TLSCertKey], data[corev1.TLSPrivateKeyKey] = stubKeyPair()
+		}
+		data[certs.BundleKey], _ = stubKeyPair()
+	}
+}
+
+// lastPort is the number of the first named port of a stub Service. Further ones count down.
+const lastPort = 65535
+
 // addPort adds the referenced port to a stub Service.
 func (a *analysis) addPort(s *corev1.Service, r reference) {
 	port := corev1.ServicePort{Port: r.Port, Name: stubPortName(r.Port), Protocol: corev1.ProtocolTCP}
+	if r.PortName != "" {
+		port.Port, port.Name = lastPort-int32(len(s.Spec.Ports)), r.PortName //nolint:gosec // a Service has few ports
+	}
 	if r.UDP {
 		port.Name, port.Protocol = port.Name+"-udp", corev1.ProtocolUDP
 	}
@@ -182,14 +208,20 @@ func (a *analysis) endpoints() {
 	}
 }
 
-// stubKeyPair returns the PEM certificate and key for stubs. They are never served.
-var stubKeyPair = sync.OnceValues(func() (chain, key []byte) {
+// The PEM certificates and keys for stubs. They are never served. A certificate without DNS names suits every host
+// that an Ingress lists with it.
+var (
+	stubKeyPair     = sync.OnceValues(func() (chain, key []byte) { return newKeyPair(standInDomain) })
+	namelessKeyPair = sync.OnceValues(func() (chain, key []byte) { return newKeyPair() })
+)
+
+func newKeyPair(names ...string) (chain, key []byte) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil // the graph reports the empty certificate
 	}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "stands in"}, DNSNames: []string{"stand-in.invalid"},
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "stands in"}, DNSNames: names,
 		NotBefore: time.Unix(0, 0), NotAfter: time.Unix(1<<33, 0), IsCA: true, BasicConstraintsValid: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
@@ -201,4 +233,4 @@ var stubKeyPair = sync.OnceValues(func() (chain, key []byte) {
 		return nil, nil
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: text})
-})
+}

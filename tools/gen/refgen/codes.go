@@ -19,7 +19,7 @@ and retired codes are not reused. [` + "`aetherctl explain CODE`" + `](commands.
 - *warning*: the configuration is served, but probably not as intended.
 - *info*: the configuration may be correct, but is worth checking.
 
-The first digit is the topic: 0 for parsing; 1 for GatewayClasses, Gateways and listeners; 2 for routes;
+The first digit is the topic: 0 for parsing; 1 for GatewayClasses, Gateways and listeners; 2 for routes and Ingresses;
 3 for policies, ReferenceGrants and parameters; 4 for MeshConfigs.
 
 | Code | Severity | Summary |

@@ -1,0 +1,158 @@
+package analyze
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	networkingv1 "k8s.io/api/networking/v1"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/ingress"
+	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/store"
+)
+
+// secretUse is the content that an Ingress expects in a Secret.
+type secretUse uint8
+
+const (
+	anyCertificate  secretUse = iota // a certificate or CA for any name
+	hostCertificate                  // a certificate for the hosts that the Ingress lists
+	passwordFile
+	passwordEntries // an entry for each user
+)
+
+// annotationsPath is the field of a reference that a dialect finds outside the spec.
+const annotationsPath = "metadata.annotations"
+
+// readIngresses gives each Ingress a class where possible, and adds the references of those that Aether then serves.
+func (a *analysis) readIngresses() {
+	a.completeIngressClasses()
+	keys := a.keysOf(object.Ingress)
+	if len(keys) == 0 {
+		return
+	}
+	var graph incremental.Graph
+	entries := store.New(&graph)
+	ingresses := ingress.New(&graph, entries)
+	inspect := func(read func(*incremental.Node), kinds ...object.Kind) {
+		for k, o := range a.objects {
+			if slices.Contains(kinds, k.Kind) {
+				entries.Set(k, store.Entry{Object: o})
+			}
+		}
+		graph.Recompute()
+		graph.Read(read)
+	}
+	inspect(func(c *incremental.Node) {
+		a.assumeIngressClass(func(k object.Key) bool { return ingresses.Class(c, nameOf(k)) != nil })
+	}, object.Ingress, object.IngressClass, object.IngressParameters)
+	inspect(func(c *incremental.Node) {
+		for _, k := range keys {
+			if class := ingresses.Class(c, nameOf(k)); class != nil && class.Invalid == "" {
+				o, w := a.objects[k].(*networkingv1.Ingress), &ingressWalk{a: a, from: k}
+				w.spec(&o.Spec)
+				w.expand(ingresses.Expander(c, o, w.env()))
+				a.refs = append(a.refs, w.found...)
+			}
+		}
+	}, object.IngressClass, object.IngressParameters)
+}
+
+func nameOf(k object.Key) key.Name { return key.Name{Namespace: k.Namespace, Name: k.Name} }
+
+// ingressWalk collects the references of an Ingress. Only its dialect knows those in annotations, so the walk expands
+// the Ingress and records the objects that the dialect asks for.
+type ingressWalk struct {
+	a     *analysis
+	from  object.Key
+	found []reference
+}
+
+// add records the first reference to each Secret and Service port.
+func (w *ingressWalk) add(r reference) {
+	r.From = w.from
+	if !slices.ContainsFunc(w.found, func(o reference) bool { return o.To == r.To && o.Port == r.Port && o.PortName == r.PortName && o.Use == r.Use }) {
+		w.found = append(w.found, r)
+	}
+}
+
+func (w *ingressWalk) backend(b expansion.Backend) {
+	r := reference{Path: cmp.Or(b.Field, annotationsPath), To: b.Service.Object(object.Service), Port: b.Port, PortName: b.PortName}
+	if r.Port == 0 && r.PortName == "" { // any first port will do
+		r.Port = 80
+	}
+	w.add(r)
+}
+
+func (w *ingressWalk) spec(spec *networkingv1.IngressSpec) {
+	backend := func(b *networkingv1.IngressBackend, field string) {
+		if to, isService := expansion.BackendOf(w.from.Namespace, b, field); isService {
+			w.backend(to)
+		}
+	}
+	backend(spec.DefaultBackend, "spec.defaultBackend")
+	for i, rule := range spec.Rules {
+		for j := 0; rule.HTTP != nil && j < len(rule.HTTP.Paths); j++ {
+			backend(&rule.HTTP.Paths[j].Backend, expansion.FieldOf(expansion.PathName(i, j))+".backend")
+		}
+	}
+	for i, entry := range spec.TLS {
+		if entry.SecretName != "" {
+			w.secret(fmt.Sprintf("spec.tls[%d].secretName", i), key.Name{Namespace: w.from.Namespace, Name: entry.SecretName}, hostCertificate)
+		}
+	}
+}
+
+func (w *ingressWalk) secret(path string, n key.Name, use secretUse) {
+	w.add(reference{Path: path, To: n.Object(object.Secret), Use: use})
+}
+
+// env answers so that the dialect asks for every object that it could use.
+func (w *ingressWalk) env() expansion.Env {
+	own := func(b expansion.Backend) {
+		if b.Field == "" { // other backends are in the spec of this or another Ingress
+			w.backend(b)
+		}
+	}
+	return expansion.Env{
+		Exists: func(n key.Name) bool {
+			k := n.Object(object.Service)
+			return w.a.exists(k) || n.Namespace == w.from.Namespace && w.a.mayStub(k)
+		},
+		Serves:       func(b expansion.Backend) bool { own(b); return false },
+		HasTLSPolicy: func(expansion.Backend) bool { return true },
+		Port:         func(b expansion.Backend) (int32, condition.Problem) { own(b); return max(b.Port, 1), condition.Problem{} },
+		CAProblem: func(n key.Name) string {
+			if n.Namespace == w.from.Namespace {
+				w.secret(annotationsPath, n, anyCertificate)
+			}
+			return ""
+		},
+		ResponseHeadersKiB: func() uint32 { return 0 },
+	}
+}
+
+func (w *ingressWalk) expand(e expansion.Expander) {
+	for _, h := range e.Hosts() {
+		for _, rule := range e.Rules(expansion.Site{Host: h.Name, Secure: true}) {
+			for _, b := range rule.Backends {
+				if b.Field == "" && rule.Name == expansion.DefaultRule { // the default backend of the class
+					w.backend(b)
+				}
+			}
+			if rule.Auth == nil || rule.Auth.Basic == nil || rule.Owner != nameOf(w.from) {
+				continue
+			}
+			use := passwordFile
+			if rule.Options.UserPerEntry {
+				use = passwordEntries
+			}
+			w.secret(cmp.Or(rule.Fields["basic"], annotationsPath), key.Name{Namespace: w.from.Namespace, Name: string(rule.Auth.Basic.SecretRef.Name)}, use)
+		}
+	}
+}
