@@ -132,4 +132,6 @@ type External struct {
 	Any2xx          bool     `json:"any2xx,omitempty"`
 	SignInURL       string   `json:"signInURL,omitempty"` // see [SignInURL]
 	AllowPreflights bool     `json:"allowPreflights,omitempty"`
+	// StatusOnly passes on nothing but the statuses 401 and 403 and a challenge. It requires URL.
+	StatusOnly bool `json:"statusOnly,omitempty"`
 }

@@ -57,11 +57,15 @@ func (e external) ask(ctx context.Context, r *request) (answer, error) {
 			}
 		}
 		return a.with("set-cookie", cookies...), nil
+	case e.StatusOnly && status != http.StatusUnauthorized && status != http.StatusForbidden:
+		return fail(http.StatusInternalServerError, "The authorization service has failed.", fmt.Errorf("ask the authorization service: status %d", status)), nil
 	case status < http.StatusOK, status >= http.StatusInternalServerError:
 		return answer{}, fmt.Errorf("status %d", status)
 	case status == http.StatusUnauthorized && e.SignInURL != "":
 		location, err := auth.SignInURL(e.SignInURL, r.Target)
 		return redirect(http.StatusFound, location).with("set-cookie", cookies...), err
+	case e.StatusOnly:
+		return deny(status, http.StatusText(status)+".").with("www-authenticate", resp.Header.Values("www-authenticate")...), nil
 	}
 	body, err := io.ReadAll(resp.Body)
 	maps.DeleteFunc(resp.Header, func(name string, _ []string) bool { return endsHere(name) })

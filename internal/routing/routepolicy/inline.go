@@ -24,6 +24,7 @@ type Inline struct {
 type Options struct {
 	DecodedPaths bool   // see [route.CaptureConfig]
 	UserPerEntry bool   // each entry of the password Secret is a user
+	StatusOnly   bool   // the client does not get the response of an external check that denies it
 	LimitStatus  uint32 // replaces 429
 	MaxBodyBytes uint64 // replaces maxRequestBodyKiB, if that is set
 }

@@ -47,7 +47,7 @@ func (x *run) serve(s state, access []accessRule) {
 
 // policies returns the policies of an Ingress, without settings.
 func (x *run) policies(in *Ingress) expansion.Policies {
-	p := expansion.Policies{Owner: in.name(), Options: routepolicy.Options{DecodedPaths: true, LimitStatus: 503}, Fields: map[string]string{}}
+	p := expansion.Policies{Owner: in.name(), Options: routepolicy.Options{DecodedPaths: true, StatusOnly: true, LimitStatus: 503}, Fields: map[string]string{}}
 	if p.Owner != x.ingress.name() {
 		return p
 	}

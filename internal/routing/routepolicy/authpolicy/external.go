@@ -23,7 +23,7 @@ func (c *compiler) external(spec *configv1.ExternalAuth) *auth.External {
 		Authority: fmt.Sprintf("%s.%s:%d", service.Name, service.Namespace, ptr.Deref(spec.BackendRef.Port, 0)),
 		GRPC:      spec.Protocol == configv1.ExternalAuthGRPC, Path: string(spec.Path), PathPrefix: string(spec.PathPrefix), Method: spec.Method,
 		RequestHeaders: lower(spec.RequestHeaders), AllHeaders: spec.AllRequestHeaders, IdentityHeaders: lower(spec.IdentityHeaders),
-		Any2xx: spec.AllowAny2xx, SignInURL: spec.SignInURL, AllowPreflights: spec.AllowPreflights,
+		StatusOnly: c.env.Options().StatusOnly, Any2xx: spec.AllowAny2xx, SignInURL: spec.SignInURL, AllowPreflights: spec.AllowPreflights,
 		Timeout: time.Duration(ptr.Deref(spec.TimeoutMilliseconds, defaultTimeoutMilliseconds)) * time.Millisecond,
 	}
 	if i := slices.Index(out.IdentityHeaders, c.tokenHeader()); i >= 0 && c.tokenHeader() != auth.Authorization {
