@@ -460,7 +460,7 @@ func quarantineMessage(k object.Key, v quarantine.Entry, newest object.Object) s
 			effect += ", and requests to its targets fail if it sets one of " + strings.Join(kind.Essential, ", ")
 		}
 	case v.Fallback == nil && k.Kind == object.Ingress:
-		effect = "the Ingress is not served, because it has no last known good version"
+		effect = "the paths of the Ingress answer 503, because it has no last known good version"
 	case v.Fallback == nil:
 		effect = "the route is not served, because it has no last known good version"
 	case k.Kind == object.Ingress && newest != nil && !maps.Equal(newest.GetAnnotations(), v.Fallback.GetAnnotations()):

@@ -9,14 +9,12 @@ import (
 
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/source/manifest"
 )
 
 // The annotations of an Ingress can restrict access. If a rejected edit changes them, the last good version might
 // allow what the edit was meant to deny, so its paths answer 503 instead.
-
-// rejectedAnnotations marks such a last good version for the routing graph.
-const rejectedAnnotations = "internal.aether.io/rejected-annotations"
 
 // closedNote ends the error messages about such an Ingress.
 const closedNote = "answer 503 because the edit changes its annotations"
@@ -70,9 +68,9 @@ func (c *declaration) closeIfEdited(documents []manifest.Document) {
 	c.findings = []manifest.Finding{{Severity: manifest.Warning, Message: c.unreadable + "; the paths of the Ingress " + closedNote}}
 }
 
-// markClosed returns a copy of an Ingress with the annotation rejectedAnnotations.
+// markClosed returns a copy of an Ingress with the annotation [ingress.RejectedAnnotations].
 func markClosed(o object.Object) object.Object {
 	marked := o.(*networkingv1.Ingress).DeepCopy()
-	metav1.SetMetaDataAnnotation(&marked.ObjectMeta, rejectedAnnotations, "true")
+	metav1.SetMetaDataAnnotation(&marked.ObjectMeta, ingress.RejectedAnnotations, "true")
 	return marked
 }

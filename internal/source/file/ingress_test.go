@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/ingress"
 )
 
 const shopIngress = `apiVersion: networking.k8s.io/v1
@@ -45,7 +46,7 @@ func TestRejectedEditClosesAnIngressOnlyIfItChangesAnnotations(t *testing.T) {
 			check := func(closed bool) {
 				t.Helper()
 				annotations := r.object(shop.String()).GetAnnotations()
-				if got := annotations[rejectedAnnotations] == "true"; got != closed || closed && r.refused[shop] == "" || annotations["example.com/size"] != "1m" {
+				if got := annotations[ingress.RejectedAnnotations] == "true"; got != closed || closed && r.refused[shop] == "" || annotations["example.com/size"] != "1m" {
 					t.Errorf("annotations %v with the rejection %q, want closed = %t", annotations, r.refused[shop], closed)
 				}
 			}
