@@ -175,9 +175,11 @@ func (e *expander) checkHostSettings(host string) {
 	case c == nil:
 	case host == hostname.Any:
 		e.deny(host, in.field("auth-tls-secret"), "client certificates need a rule with a host")
-	case c.invalid && own.clients == nil:
+	case c.invalid && reflect.DeepEqual(own.clients, c): // it has been reported
+		e.denied[host] = true
+	case c.invalid:
 		e.deny(host, "spec.rules", "another Ingress has invalid client certificate settings for it")
-	case !c.invalid && e.env.CAProblem(c.CA) != "":
+	case e.env.CAProblem(c.CA) != "":
 		if own.clients == nil {
 			e.deny(host, "spec.rules", "the CA certificates that another Ingress sets for it are unusable")
 		} else {

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"regexp/syntax"
 	"strings"
+	"unicode"
 
 	"aether.io/aether/internal/envoy/check"
 )
@@ -108,7 +109,8 @@ type patterns map[string]*compiled
 
 type compiled struct {
 	*regexp.Regexp
-	parts []*syntax.Regexp // of the top-level concatenation
+	parts   []*syntax.Regexp // of the top-level concatenation
+	program *syntax.Prog
 }
 
 func (ps patterns) get(regex string) *compiled {
@@ -118,7 +120,8 @@ func (ps patterns) get(regex string) *compiled {
 		if err != nil || tree == nil { // not expected: it was checked
 			re, tree = regexp.MustCompile(`$.`), &syntax.Regexp{Op: syntax.OpNoMatch}
 		}
-		if ps[regex] = (&compiled{re, []*syntax.Regexp{tree}}); tree.Op == syntax.OpConcat {
+		program, _ := syntax.Compile(tree.Simplify()) // it has no errors
+		if ps[regex] = (&compiled{re, []*syntax.Regexp{tree}, program}); tree.Op == syntax.OpConcat {
 			ps[regex].parts = tree.Sub
 		}
 	}
@@ -147,12 +150,38 @@ func (c *compiled) start() (text string, fold bool) {
 
 // excludes reports whether no text with the given prefix matches. fold means that the prefix's case is unknown.
 func (c *compiled) excludes(prefix string, fold bool) bool {
-	text, folds := c.start()
-	n := min(len(text), len(prefix))
-	if fold || folds {
-		return !strings.EqualFold(text[:n], prefix[:n])
+	threads := []uint32{uint32(c.program.Start)}
+	for _, r := range prefix {
+		if threads = c.step(threads, r, fold); len(threads) == 0 {
+			return true
+		}
 	}
-	return text[:n] != prefix[:n]
+	return false
+}
+
+// step returns the instructions that the program can reach from others by reading a character.
+func (c *compiled) step(threads []uint32, r rune, fold bool) (next []uint32) {
+	seen := make([]bool, len(c.program.Inst))
+	for i := 0; i < len(threads); i++ {
+		if seen[threads[i]] {
+			continue
+		}
+		seen[threads[i]] = true
+		switch in := &c.program.Inst[threads[i]]; in.Op {
+		case syntax.InstMatch, syntax.InstFail:
+		case syntax.InstAlt, syntax.InstAltMatch:
+			threads = append(threads, in.Out, in.Arg)
+		case syntax.InstCapture, syntax.InstNop, syntax.InstEmptyWidth:
+			if in.Op != syntax.InstEmptyWidth || syntax.EmptyOp(in.Arg)&syntax.EmptyEndText == 0 {
+				threads = append(threads, in.Out)
+			}
+		default:
+			if in.MatchRune(r) || fold && (in.MatchRune(unicode.ToLower(r)) || in.MatchRune(unicode.ToUpper(r))) {
+				next = append(next, in.Out)
+			}
+		}
+	}
+	return next
 }
 
 // includes reports whether every text with the given prefix matches. It can miss such cases.
