@@ -131,6 +131,9 @@ func (r Route) forCapture(i int) Route {
 	for j := range r.Backends {
 		r.Backends[j].Rewrite.Path = PathChange{}
 	}
+	if c.ChangesQuery() {
+		r.Request.Computed = beforeQueryChange(r.Request.Computed)
+	}
 	if c.query == embedQuery {
 		r.Request.Remove = append(slices.Clip(r.Request.Remove), loggedPath)
 	}

@@ -36,6 +36,7 @@ const (
 	ClientAddress
 	PathOnly  // the path without the query
 	QueryOnly // the query without the "?"
+	saved     // a value that [QueryChain] has kept
 )
 
 // The pseudo-headers that conditions and computed values can read.
@@ -59,6 +60,8 @@ func (p Part) format() string {
 		return "%PATH(NQ:PATH)%"
 	case QueryOnly:
 		return "%CEL(request.query)%"
+	case saved:
+		return "%DYNAMIC_METADATA(" + queryMetadata + ":" + p.Text + ")%"
 	default:
 		return literal(p.Text)
 	}

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"slices"
 	"strings"
 
 	luav3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/lua/v3"
@@ -23,31 +24,42 @@ const (
 
 	// loggedPath keeps an embedded query out of the access log if a request fails before the substitution.
 	loggedPath = "x-envoy-original-path"
+
+	queryMetadata = "aether.query"
 )
 
 const queryScript = `local function wants(handle, change)
   return handle:streamInfo():routeName():find(change, 1, true) ~= nil
 end
 
+local function save(handle, path, query)
+  local metadata = handle:streamInfo():dynamicMetadata()
+  metadata:set("` + queryMetadata + `", "target", handle:headers():get(":path"))
+  metadata:set("` + queryMetadata + `", "path", path)
+  metadata:set("` + queryMetadata + `", "query", query)
+end
+
 function envoy_on_request(handle)
   local headers = handle:headers()
   local path, query = headers:get(":path"):match("^([^?]*)%??(.*)$")
   if wants(handle, "` + embedQuery + `") then
+    save(handle, path, query)
     if query ~= "" then
       query = "&" .. query:gsub("%?", "%%3F")
     end
     headers:replace("` + loggedPath + `", path)
     headers:replace(":path", path .. "/^" .. query .. "^" .. path)
   elseif wants(handle, "` + dropQuery + `") then
+    save(handle, path, query)
     headers:replace(":path", path)
   elseif wants(handle, "` + joinQuery + `") then
-    handle:streamInfo():dynamicMetadata():set("aether.query", "join", true)
+    handle:streamInfo():dynamicMetadata():set("` + queryMetadata + `", "join", true)
   end
 end
 
 function envoy_on_response(handle)
   local location = handle:headers():get("location")
-  if location and handle:streamInfo():dynamicMetadata():get("aether.query") then
+  if location and handle:streamInfo():dynamicMetadata():get("` + queryMetadata + `") then
     handle:headers():replace("location", (location:gsub("^([^?]*%?[^?]*)%?", "%1&")))
   end
 end
@@ -63,6 +75,21 @@ func (c CaptureConfig) queryChange() string {
 		return joinQuery
 	}
 	return embedQuery
+}
+
+// beforeQueryChange makes headers read the path and the query as they were before the script changed them.
+func beforeQueryChange(list []ComputedHeader) []ComputedHeader {
+	names := map[Part]string{{RequestHeader, Target}: "target", {Kind: PathOnly}: "path", {Kind: QueryOnly}: "query"}
+	list = slices.Clone(list)
+	for i := range list {
+		list[i].Value = slices.Clone(list[i].Value)
+		for j, p := range list[i].Value {
+			if name, changes := names[p]; changes {
+				list[i].Value[j] = Part{saved, name}
+			}
+		}
+	}
+	return list
 }
 
 // ChangesQuery reports whether the capture needs [QueryChain].

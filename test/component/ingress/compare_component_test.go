@@ -209,6 +209,7 @@ func TestSameAsNginx(t *testing.T) {
 				counts["same"]++
 			case got.status == http.StatusServiceUnavailable && unsupported:
 				counts["reported as unsupported"]++
+				t.Log("UNSUP", members[0].host, len(findings), regexp.MustCompile(`rewrite [^"][^;]*;`).FindAllString(fmt.Sprint(members), -1), strings.Contains(fmt.Sprint(findings), "too many"))
 			case got.status == http.StatusNotFound && got.seen.Backend == "" && isGuarded(members, req, unusual):
 				counts["another spelling of a protected path"]++
 			default:

@@ -145,6 +145,8 @@ func (x *run) ifPath(s state, st *statement, p pattern, yes, no func(state)) {
 	re := x.patterns.get(p.regex)
 	prefix, isConstant := s.path.constant()
 	switch {
+	case s.located && x.isOutside(s.at.match, p):
+		no(s)
 	case !s.rewritten:
 		x.ifOwnPath(s, p, yes, no)
 	case isConstant:
@@ -167,6 +169,18 @@ func (x *run) ifPath(s state, st *statement, p pattern, yes, no func(state)) {
 	}
 }
 
+// isOutside reports whether a pattern matches no path of a location. It can miss such cases.
+func (x *run) isOutside(m route.PathMatch, p pattern) bool {
+	if m.Kind == route.PathRegex {
+		return x.patterns.get(p.regex).excludes(x.patterns.get(m.Value).start())
+	}
+	if m.Kind == route.PathExact {
+		return x.patterns.match(p, m.Value) == nil
+	}
+	short := strings.TrimRight(m.Value, "/")
+	return x.patterns.match(p, short) == nil && x.patterns.get(p.regex).excludes(short+"/", false)
+}
+
 // ifOwnPath branches on the path that the client has sent.
 func (x *run) ifOwnPath(s state, p pattern, yes, no func(state)) {
 	re, own := x.patterns.get(p.regex), x.first.pattern()
@@ -174,7 +188,7 @@ func (x *run) ifOwnPath(s state, p pattern, yes, no func(state)) {
 	_, folds := re.start()
 	matched := func(s state) { yes(x.withGroups(s, p.regex, false)) }
 	switch {
-	case x.first.match.Kind == route.PathExact && x.patterns.match(p, x.first.match.Value) == nil, re.excludes(prefix, fold):
+	case x.isOutside(x.first.match, p):
 		no(s)
 	case p == own, x.first.match.Kind == route.PathExact, p.except == "" && (!fold || folds) && re.includes(cmp.Or(prefix, "/")):
 		matched(s)

@@ -138,7 +138,7 @@ func (in *Ingress) locations(host string, s *Server) (list Locations) {
 		seen[p.claim] = true
 		l := location{claim: p.claim, ingress: in, name: p.name, backend: p.backend}
 		if s.regex {
-			list = append(list, l.asRegex(s))
+			list = append(list, l.asRegexes(s)...)
 		} else {
 			list = append(list, l.asLiteral(s)...)
 		}
@@ -182,15 +182,23 @@ func (l location) asLiteral(s *Server) (list Locations) {
 	return append(list, &l)
 }
 
-func (l location) asRegex(s *Server) *location {
-	text := l.text
-	if text == "/" && !s.doubled[text] {
+// asRegexes returns the locations of a path on a host with regular expressions. ingress-nginx gives a plain prefix
+// one with a trailing slash and one without. The first is needed only if another location can come between them.
+func (l location) asRegexes(s *Server) Locations {
+	switch text := l.text; {
+	case text == "/" && !s.doubled[text]:
 		l.match = literal(route.PathPrefix, text)
-		return &l
+		return Locations{&l}
+	case l.exact || l.ingress.needsRegex(text) || strings.HasSuffix(text, "/"):
+	case s.doubled[text]:
+		return Locations{l.asRegex(s, text+"/")}
+	case s.crowded[len(text)]:
+		return Locations{l.asRegex(s, text+"/"), l.asRegex(s, text)}
 	}
-	if s.doubled[text] && !l.exact && !l.ingress.needsRegex(text) && !strings.HasSuffix(text, "/") {
-		text += "/"
-	}
+	return Locations{l.asRegex(s, l.text)}
+}
+
+func (l location) asRegex(s *Server, text string) *location {
 	p, err := convert("^"+text, true)
 	if l.broken, l.problem = err != nil || l.ingress.blocked, err; l.broken {
 		p = superset("^" + text)

@@ -47,6 +47,7 @@ func (x *run) search(s state) {
 // enter follows a request through a location.
 func (x *run) enter(s state, l *location) {
 	s.at, s.entered, s.changed, s.withCORS, s.excepted = l, true, false, false, false
+	s.located = true
 	own := ptr.Deref(l.directives(), block{})
 	s.blocks = []*block{&own}
 	switch {
@@ -138,7 +139,7 @@ func methodIs(regex string) route.HeaderMatch {
 // runLocation follows the statements of a location, and then its rewrite-target.
 func (x *run) runLocation(s state, list []statement) {
 	l, in := s.at, s.at.ingress
-	if l.kind != fromSnippet && in.rewrites(cmp.Or(l.text, "/")) && (l.kind == forwards || x.origin != hostname.Any) {
+	if l.kind != fromSnippet && !s.excepted && in.rewrites(cmp.Or(l.text, "/")) && (l.kind == forwards || x.origin != hostname.Any) {
 		st := *in.rewrite
 		if st.pattern = l.pattern(); l.match.Kind != route.PathRegex {
 			st.pattern = pattern{regex: "/.*"}

@@ -37,6 +37,7 @@ type state struct {
 	entered   bool     // at has been entered, after the server's statements
 	blocks    []*block // the nested location and the last if of at, whose settings apply
 	withCORS  bool
+	located   bool // the current path is one of at
 	excepted  bool // the method is not one that limit_except lists
 	variables map[string]value
 	groups    groups
@@ -212,7 +213,7 @@ func (x *run) rewrite(s state, st *statement, next, done func(state)) {
 	case len(query) > 0:
 		s.query = query
 	}
-	s.rewritten, s.path, s.changed, s.cause = true, path, st.flag != "break", st
+	s.rewritten, s.located, s.path, s.changed, s.cause = true, false, path, st.flag != "break", st
 	if st.flag == "" {
 		next(s)
 	} else {

@@ -28,6 +28,7 @@ type Server struct {
 	contested map[claim]key.Name // the owners of the paths that several Ingresses have
 	doubled   map[string]bool    // the texts that are both an Exact and a Prefix path
 	order     map[string]int     // the position of a regex among those of its length, unless it is the first
+	crowded   map[int]bool       // the lengths that several regexes have, or exceed by one
 	canaries  map[claim]canaryBackend
 }
 
@@ -123,7 +124,18 @@ func (s *Server) arrange(owners map[claim]key.Name) {
 	if !s.regex {
 		return
 	}
-	seen := map[int]int{}
+	lengths, seen := map[int]int{}, map[int]int{}
+	for text := range texts {
+		lengths[len(text)]++
+	}
+	for _, text := range slices.Collect(maps.Keys(texts)) {
+		if n := len(text); lengths[n]+lengths[n+1] > 1 {
+			s.crowded = put(s.crowded, n, true)
+		}
+		if !strings.HasSuffix(text, "/") {
+			texts[text+"/"] = true
+		}
+	}
 	for _, text := range slices.Backward(slices.Sorted(maps.Keys(texts))) {
 		if n := seen[len(text)]; n > 0 {
 			s.order = put(s.order, text, n)
