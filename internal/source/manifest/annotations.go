@@ -2,12 +2,13 @@ package manifest
 
 import (
 	"encoding/json"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"aether.io/aether/internal/model/object"
 )
 
 // SameAnnotations reports whether two JSON manifests of an Ingress have the same annotations. The manifests may be
@@ -15,7 +16,7 @@ import (
 func SameAnnotations(a, b []byte) bool {
 	x, okA := annotationsOf(a)
 	y, okB := annotationsOf(b)
-	return okA && okB && reflect.DeepEqual(x, y)
+	return okA && okB && object.SemanticEqual(x, y)
 }
 
 // annotationsOf returns, by path, the values that are annotations or have the name of one.
