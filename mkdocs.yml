@@ -77,6 +77,7 @@ nav:
           - guides/passwords.md
           - guides/forward-auth.md
           - guides/rate-limit.md
+          - guides/ingress-nginx.md
           - guides/migrate.md
       - Mesh:
           - guides/mesh-access.md
@@ -116,6 +117,8 @@ nav:
           - reference/httproute.md
           - reference/grpcroute.md
           - reference/layer4.md
+          - reference/ingress.md
+          - reference/ingress-nginx.md
           - reference/http.md
           - reference/http3.md
           - reference/backends.md

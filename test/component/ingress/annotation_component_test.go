@@ -203,6 +203,20 @@ func TestCORS(t *testing.T) {
 	expectHeaders(t, r.expect(t, request{method: "OPTIONS", url: "http://some.test/", headers: other}, "a /").header, values{"access-control-allow-origin": ""})
 }
 
+func TestHeadersOfDenials(t *testing.T) {
+	r := newRig(t, "")
+	with := func(name string, more values) string {
+		more["enable-cors"], more["configuration-snippet"] = "true", `more_set_headers "X-A: set";`
+		return annotated(name, more)
+	}
+	r.apply(t, secret("users", "auth", "ann:"+passwordHash), with("address", values{"whitelist-source-range": "10.0.0.0/8"}),
+		with("password", values{"auth-type": "basic", "auth-secret": "users"}), with("size", values{"proxy-body-size": "1"}))
+	for host, status := range (values{"address": "403", "password": "401", "size": "413"}) {
+		got := r.expect(t, request{method: "POST", url: "https://" + host + ".test/", body: strings.NewReader("text")}, status)
+		expectHeaders(t, got.header, values{"x-a": "set", "access-control-allow-origin": "*", "strict-transport-security": "max-age=31536000; includeSubDomains"})
+	}
+}
+
 func TestCanary(t *testing.T) {
 	r := newRig(t, "")
 	canary := func(host string, annotations values, service string) string {

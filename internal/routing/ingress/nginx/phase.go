@@ -12,8 +12,9 @@ import (
 	"aether.io/aether/internal/routing/ingress/expansion"
 )
 
-// maxSearches is nginx's limit on the locations that one request can pass.
-const maxSearches = 10
+// maxSearches limits the rewrites that select another location for one request. nginx allows 10, but each can
+// multiply the rules.
+const maxSearches = 3
 
 // search finds the location of a rewritten path.
 func (x *run) search(s state) {
