@@ -42,6 +42,8 @@ type analysis struct {
 	failOn string
 	ignore []string
 	output string
+
+	withoutAether bool // the cluster has Ingresses, but lacks Aether's CRDs
 }
 
 func analyzeCommand() *cobra.Command {
@@ -212,10 +214,13 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 	if err != nil {
 		return nil, err
 	}
+	if why := listings[object.MeshConfig].NotListed; why != nil {
+		a.withoutAether = why.NotInstalled && len(listings[object.Ingress].Items) > 0
+	}
 	var out []analyze.Document
 	for _, d := range routing.Kinds() {
 		l := listings[d.Kind]
-		if why := l.NotListed; why != nil && (!d.Optional || !why.NotInstalled) {
+		if why := l.NotListed; why != nil && (!why.NotInstalled || !d.Optional && !a.withoutAether) {
 			a.c.Unlisted[d.Kind] = why.Error()
 		}
 		documents, err := reader.Live(ctx, d.Kind, l.Items)
@@ -223,6 +228,9 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 			return nil, err
 		}
 		out = append(out, documents...)
+	}
+	if a.withoutAether { // there is no controller to ask
+		return out, nil
 	}
 	others, err := a.foreignObjects(ctx, i.cluster)
 	if err != nil {

@@ -34,7 +34,7 @@ func traceCommand() *cobra.Command {
 		Use:   "trace URL [FILE|DIR|-...]",
 		Short: "Show where a request would go, and why",
 		Long: `Show the Gateway, listener, rule, filters, policies and backends that a request would get, and
-why the other listeners and routes would not get it. The command sends no request. It runs the
+why the other listeners, routes and Ingresses would not. The command sends no request. It runs the
 controller's routing logic on the objects in the given files, or in a cluster if there are no
 files. Objects are loaded as in "aetherctl analyze".
 
@@ -71,6 +71,7 @@ Exit status: 0 if the request was traced, whatever its outcome, otherwise 2.`,
 	s.StringVar(&t.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
 	s.BoolVar(&t.source.c.Complete, "complete", false, "with files: do not assume that missing Services and Secrets exist")
 	s.BoolVar(&t.source.c.Standalone, "standalone", false, "with files: apply the rules of \"aetherctl standalone\", where Service selectors match nothing")
+	t.source.prefixFlag(cmd)
 	outputFlag(cmd, &t.output, ", with all candidates")
 	return cmd
 }
@@ -113,7 +114,7 @@ func (t *tracing) check(cmd *cobra.Command, files []string) error {
 	if t.input.Client, err = netip.ParseAddr(t.client); err != nil {
 		return fmt.Errorf("invalid --client-address %q: use an IP address", t.client)
 	}
-	return checkOutput(t.output)
+	return errors.Join(t.source.checkPrefix(), checkOutput(t.output))
 }
 
 // load translates the objects in the files, or in the cluster if there are no files.
@@ -134,6 +135,7 @@ func (t *tracing) load(ctx context.Context, files []string, stdin io.Reader, std
 	if err != nil {
 		return nil, err
 	}
+	a.c.Assumed.Disabled = a.c.Live && !a.withoutAether // the trace shows what the installation serves
 	for _, kind := range []object.Kind{object.Gateway, object.HTTPRoute, object.Service} { // Services map the ports of Gateways
 		if why, unlisted := a.c.Unlisted[kind]; unlisted {
 			return nil, fmt.Errorf("list the kind %s: %s", kind, why)

@@ -65,7 +65,9 @@ func (r Request) actions(m *routev3.Route, share float64) ([]Action, error) {
 		return []Action{base}, nil
 	case *routev3.Route_Redirect:
 		base.Status = route.RedirectStatus(a.Redirect.GetResponseCode())
-		base.Location, err = r.location(m.GetMatch(), a.Redirect)
+		if base.Location, err = r.location(m.GetMatch(), a.Redirect); err == nil {
+			base.Location, err = r.responseHeader(m.GetResponseHeadersToAdd(), "location", base.Location)
+		}
 		return []Action{base}, err
 	case *routev3.Route_Route:
 		base.Authority = cmp.Or(a.Route.GetHostRewriteLiteral(), r.Authority)

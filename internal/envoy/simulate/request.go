@@ -37,6 +37,8 @@ type Received struct {
 	Rejected string
 }
 
+const fromCertificate = "only the proxy sets it, from the client's certificate"
+
 // Receive applies the changes that a connection manager makes before routing.
 func Receive(c hcm.Config, in Request) Received {
 	out := Received{Request: in, Removed: map[string]string{}}
@@ -49,7 +51,7 @@ func Receive(c hcm.Config, in Request) Received {
 		case why != "":
 			out.Removed[h.Name] = why
 		case slices.ContainsFunc(c.CertificateHeaders, func(o hcm.CertificateHeader) bool { return o.Name == strings.ReplaceAll(h.Name, "_", "-") }):
-			out.Removed[h.Name] = "only the proxy sets it, from the client's certificate"
+			out.Removed[h.Name] = fromCertificate
 		default:
 			out.add(h)
 		}

@@ -71,6 +71,8 @@ var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
 	code.CertificateExpired:  func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", -day) },
 	code.CertificateHost:     func(t *testing.T) []analyze.Finding { return aCertificate(t, "blog.example.com", 90*day) },
 	code.Uncoded:             aConditionWithoutACode,
+	code.IngressVerdict:      theVerdicts,
+	code.IngressSummary:      theVerdicts,
 	"AET1104":                aGatewayWithoutAnAddress,
 	"AET1110":                aDedicatedGatewayWhileDisabled,
 	"AET1215":                aListenerOverQuota,

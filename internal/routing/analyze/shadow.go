@@ -14,9 +14,13 @@ import (
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/httprule"
+	"aether.io/aether/internal/routing/ingress"
+	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/route"
 )
 
 // shadow is a match that receives no requests because an identical match precedes it.
@@ -73,7 +77,9 @@ func (a *analysis) reportShadow(m, by match, at map[string]bool) {
 	hosts := abridge.List(slices.Sorted(maps.Keys(at)), maxHosts)
 	why := "it comes first in the same route"
 	switch {
-	case by.From == m.From:
+	case by.Rank != m.Rank:
+		why = "the dialect of the Ingress orders its path so"
+	case by.owner == m.owner:
 	case by.Created != m.Created:
 		why = "its route is older"
 	case a.c.Live:
@@ -87,7 +93,7 @@ func (a *analysis) reportShadow(m, by match, at map[string]bool) {
 
 // matchPath returns the field path of a match. CRD defaulting gives every HTTPRoute rule a match.
 func matchPath(m match) string {
-	return fmt.Sprintf("spec.rules[%d].matches[%d]", m.Rule, m.Index)
+	return cmp.Or(m.field, fmt.Sprintf("spec.rules[%d].matches[%d]", m.Rule, m.Index))
 }
 
 // shadowed returns the shadowed matches of a virtual host, and the names of the reachable ones. In the
@@ -99,6 +105,9 @@ func shadowed(v *routev3.VirtualHost, matches map[string]match, inMesh bool) (ou
 		name := r.GetName()
 		if part := strings.SplitN(name, "/", 5); len(part) > 4 {
 			name = strings.Join(part[:4], "/")
+		}
+		if strings.HasPrefix(name, ingress.NamePrefix) { // the variants of a path count as one match
+			name = name[:strings.LastIndex(name, "/")]
 		}
 		m, is := matches[name]
 		host := v.GetDomains()[0]
@@ -139,6 +148,7 @@ func conditionKey(m match) string {
 type match struct {
 	httprule.Match
 	owner object.Key
+	field string // only for an Ingress
 }
 
 // matches returns the matches of all routes by Envoy route name.
@@ -146,8 +156,31 @@ func (a *analysis) matches() map[string]match {
 	out := map[string]match{}
 	for k, r := range a.routes {
 		for _, m := range r.Rules.Matches {
-			out[m.Name] = match{m, k}
+			out[m.Name] = match{Match: m, owner: k}
 		}
 	}
+	a.graph.Inspect(func(v routing.View) {
+		for _, k := range a.keysOf(object.Ingress) {
+			expanded, _ := v.Ingress(nameOf(k))
+			for _, site := range expanded.Sites {
+				a.addIngressMatches(out, k, site)
+			}
+		}
+	})
 	return out
+}
+
+// addIngressMatches adds the paths of an Ingress that take all of their requests, by the prefix of their Envoy route names.
+func (a *analysis) addIngressMatches(to map[string]match, k object.Key, site route.ExpandedSite) {
+	for _, r := range site.Rules {
+		if !strings.Contains(r.Name, ".") || len(r.Patterns) > 0 || len(r.Headers) > len(expansion.OneLabel(site.Name)) {
+			continue
+		}
+		m := match{owner: k, field: expansion.FieldOf(r.Name)}
+		m.Path, m.Headers, m.Rank, m.Created = r.Path, r.Headers, r.Rank, a.objects[k].GetCreationTimestamp().Unix()
+		if site.Name != hostname.Any {
+			m.Hostnames = []string{site.Name}
+		}
+		to[ingress.NamePrefix+nameOf(k).String()+"/"+r.Name] = m // the last rule of a path is its own; an earlier one may only redirect to it
+	}
 }

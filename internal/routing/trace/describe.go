@@ -2,6 +2,7 @@ package trace
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"aether.io/aether/internal/envoy/route"
@@ -124,7 +125,16 @@ func headerChanges(c route.HeaderChange) []string {
 		list = append(list, "add "+h.Name)
 	}
 	for _, name := range c.Remove {
-		list = append(list, "remove "+name)
+		if !slices.ContainsFunc(c.Computed, func(h route.ComputedHeader) bool { return h.Name == name }) {
+			list = append(list, "remove "+name)
+		}
+	}
+	for _, h := range c.Computed {
+		verb := "set "
+		if h.Append {
+			verb = "add "
+		}
+		list = append(list, verb+h.Name)
 	}
 	return list
 }
@@ -139,7 +149,7 @@ func rewrites(w route.Rewrite) []string {
 		list = append(list, fmt.Sprintf("path %q", w.Path.Value))
 	case route.ReplacePrefix:
 		list = append(list, fmt.Sprintf("prefix %q", w.Path.Value))
-	case route.KeepPath:
+	case route.KeepPath, route.TrimSlash:
 	}
 	return list
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/envoy/simulate"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
+	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/table"
 )
 
@@ -21,6 +23,7 @@ func (a *attempt) traceHTTP() error {
 	if !r.isHTTP() {
 		a.note("the listener serves HTTPS, so the trace shows the request GET /")
 	}
+	a.applyIngressTLS(&received)
 	a.addNormalizationNotes(received)
 	if received.Rejected != "" {
 		a.respond(400, received.Rejected)
@@ -38,7 +41,7 @@ func (a *attempt) traceHTTP() error {
 		a.respond(421, fmt.Sprintf("the TLS server name selects listener %s, but the host %s belongs to another listener", l.Name, r.host))
 		return nil
 	}
-	a.tried = map[matchID]bool{}
+	a.tried, a.triedIngresses, a.triedFields = map[matchID]bool{}, map[object.Key]bool{}, map[ingressField]bool{}
 	if len(found.Entries) == 0 {
 		a.respond(404, fmt.Sprintf("listener %s has no route for the host %s", l.Name, r.host))
 		return nil
@@ -65,12 +68,20 @@ func (a *attempt) addNormalizationNotes(received simulate.Received) {
 func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) error {
 	var best *table.Entry
 	preempted := "" // why a route of the proxy's own takes the request
+	var variants []Candidate
+	add := func(e *table.Entry, reason Reason, field, message string) {
+		switch c := (Candidate{Object: e.Origin.String(), Path: fieldOf(e), Reason: reason, Field: field, Message: message}); {
+		case e.Origin.Kind != object.Ingress:
+			a.add(c)
+		case !a.isImplicit(e):
+			variants = append(variants, c)
+		}
+	}
 	for i := range entries {
 		e := &entries[i]
-		if !e.NotFound && a.tried[matchID{e.Origin, e.Rule, e.Index}] { // a route with several hostnames is in several virtual hosts
+		if !a.firstTry(e) {
 			continue
 		}
-		a.tried[matchID{e.Origin, e.Rule, e.Index}] = true
 		routes, err := e.Encode(e.Host)
 		if err != nil {
 			return err
@@ -79,7 +90,6 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 		if err != nil {
 			return err
 		}
-		c := Candidate{Object: e.Origin.String(), Path: matchPath(e.Rule, e.Index)}
 		switch {
 		case e.NotFound && (len(actions) == 0 || best != nil || preempted != ""):
 		case e.NotFound && len(e.Policies) > 0:
@@ -89,21 +99,38 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 			preempted = "the path is another spelling of a protected path"
 			a.respond(404, "a backend could mistake the path for one that a policy protects")
 		case len(actions) == 0:
-			c.Reason = NoMatch
-			c.Field, c.Message = describeMismatch(e.Route, failed, received.Request)
-			a.add(c)
+			field, message := a.mismatch(e, failed, received.Request)
+			add(e, NoMatch, field, message)
 		case preempted != "":
-			c.Reason, c.Message = LowerPrecedence, preempted
-			a.add(c)
+			add(e, LowerPrecedence, "", preempted)
 		case best == nil:
 			best = e
 			a.useRule(e, actions)
 		default:
-			c.Reason, c.Message = LowerPrecedence, a.advantage(best, e)
-			a.add(c)
+			add(e, LowerPrecedence, "", a.advantage(best, e))
 		}
 	}
+	a.addIngressCandidates(variants)
 	return nil
+}
+
+// firstTry records an entry, and reports whether it is new. A route with several hostnames is in several virtual hosts.
+func (a *attempt) firstTry(e *table.Entry) bool {
+	if e.Origin.Kind == object.Ingress { // it has other matches in each virtual host
+		a.triedIngresses[e.Origin], a.triedFields[ingressField{e.Origin, fieldOf(e)}] = true, true
+		return true
+	}
+	id := matchID{e.Origin, e.Rule, e.Index}
+	known := a.tried[id]
+	a.tried[id] = true
+	return e.NotFound || !known
+}
+
+func (a *attempt) mismatch(e *table.Entry, failed simulate.Mismatch, request simulate.Request) (field, message string) {
+	if e.Origin.Kind == object.Ingress {
+		return a.describeIngressMismatch(e, failed)
+	}
+	return describeMismatch(e.Route, failed, request)
 }
 
 func matchPath(rule, match int) string { return fmt.Sprintf("spec.rules[%d].matches[%d]", rule, match) }
@@ -111,11 +138,16 @@ func matchPath(rule, match int) string { return fmt.Sprintf("spec.rules[%d].matc
 // advantage explains why best precedes other in the route table.
 func (a *attempt) advantage(best, other *table.Entry) string {
 	own, theirs := hostname.BestMatch(best.Hostnames, best.Host.Name), hostname.BestMatch(other.Hostnames, other.Host.Name)
-	if best.Host.Name != other.Host.Name || hostname.ComparePrecedence(own, theirs) != 0 {
+	switch withIngress := best.Origin.Kind == object.Ingress || other.Origin.Kind == object.Ingress; {
+	case withIngress && best.Host.Name != other.Host.Name:
+		return "the selected route has the more specific hostname " + best.Host.Name
+	case withIngress && best.Rank != other.Rank && (hostname.ComparePrecedence(own, theirs) == 0 || other.Rank[0] == expansion.DefaultClass):
+		return ingressAdvantage(best, other)
+	case best.Host.Name != other.Host.Name || hostname.ComparePrecedence(own, theirs) != 0:
 		return "the selected route has the more specific hostname " + own
 	}
 	kind, _ := a.kinds.Find(best.Origin.Kind)
-	if best.Rank == other.Rank && best.From != other.From {
+	if best.Rank == other.Rank && best.From != other.From && other.Rank[0] != expansion.DefaultClass {
 		a.noteOrderByName(best.Origin)
 	}
 	return best.Advantage(other.Match, kind.Ranks)
@@ -124,13 +156,17 @@ func (a *attempt) advantage(best, other *table.Entry) string {
 func (a *attempt) useRule(e *table.Entry, actions []simulate.Action) {
 	a.stage, a.used = routed, append(a.used, e.Origin)
 	a.Rule = &Rule{
-		Route: e.Origin.String(), Path: matchPath(e.Rule, e.Index),
+		Route: e.Origin.String(), Path: fieldOf(e),
 		Hostname: hostname.BestMatch(e.Hostnames, a.request.host), Match: describeMatch(e.Route),
 	}
-	if name := strings.Split(e.Name, "/")[2]; strings.Trim(name, "0123456789") != "" {
-		a.Rule.Name = name
+	if e.Origin.Kind == object.Ingress {
+		a.useIngressRule(e)
+	} else {
+		if name := ruleName(e); strings.Trim(name, "0123456789") != "" {
+			a.Rule.Name = name
+		}
+		a.locateRule(e.Origin, fmt.Sprintf("spec.rules[%d]", e.Rule))
 	}
-	a.locateRule(e.Origin, fmt.Sprintf("spec.rules[%d]", e.Rule))
 	rules := a.rulesOf(e)
 	a.Filters = describeFilters(e.Route, rules.backendName)
 	if !isPreflight(actions[0]) { // policies do not apply to the preflight requests that the proxy answers

@@ -40,6 +40,8 @@ func (a *attempt) addInputNotes() {
 		switch {
 		case f.Code == code.Unlisted:
 			unlisted = append(unlisted, f.Object)
+		case f.Code == code.IngressClassAssumed && a.isAssumed():
+			a.note("%s", f.Message)
 		case f.Code == code.NoEffect && slices.ContainsFunc(a.used, func(k object.Key) bool { return slices.Contains(f.Affects, k.String()) }):
 			a.note("%s %s", f.Object, f.Message)
 		case f.Code == code.Unreadable, f.Code == code.Duplicate, f.Severity == code.Error && d != nil && d.Object == nil:

@@ -61,6 +61,7 @@ func (a *attempt) addOutcome(o Outcome, share float64) {
 
 func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 	o := Outcome{Status: action.Status, Location: action.Location}
+	ofIngress := rule.Origin.Kind == object.Ingress
 	switch {
 	case action.Cluster != "":
 		var empty string
@@ -69,6 +70,9 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 			break
 		}
 		o.Host, o.Path = action.Authority, action.Target
+		if ofIngress {
+			o.Message = a.describeCanary(rule.Entry, rule.service(action.Cluster))
+		}
 		if strings.HasSuffix(action.Route, "/session") {
 			o.Message = "the request's session selects the backend"
 		}
@@ -77,6 +81,8 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 		o.Message = "the proxy answers the CORS preflight request"
 	case strings.HasSuffix(action.Route, "/preflight-refused"):
 		o.Message = "the CORS filter does not allow the origin"
+	case action.Location == "" && ofIngress:
+		o.Message = a.ingressResponse(rule, action.Status)
 	case action.Location == "" && rule.Direct != nil:
 		o.Message = "the directResponse of a TrafficPolicy"
 	case action.Location == "":
@@ -136,7 +142,7 @@ func countEndpoints(of cluster.Cluster) (n int, origin []object.Key) {
 func (a *attempt) failure(rule selectedRule) string {
 	for _, p := range rule.Policies {
 		if p.Denies {
-			return fmt.Sprintf("%s cannot be enforced: %s", p.Policy, a.policyProblem(p.Policy))
+			return fmt.Sprintf("%s cannot be enforced: %s", policyName(p), a.policyProblem(p.Policy))
 		}
 	}
 	for _, invalid := range rule.set.Invalid {

@@ -20,12 +20,19 @@ import (
 func (a *attempt) addPolicies(rule selectedRule) {
 	denied := slices.ContainsFunc(rule.Policies, func(p route.AppliedPolicy) bool { return p.Denies })
 	for _, p := range rule.Policies {
-		a.Policies = append(a.Policies, Policy{
-			Object: p.Policy.String(), Target: p.Target.String(), Section: p.Section, Detail: a.settings(p.Policy, p.Omitted), Restricts: p.Restricts && !denied,
-			Omitted: strings.Join(p.Omitted, ", "),
-		})
+		var out Policy
+		switch {
+		case p.Policy.Kind == object.Ingress: // it only marks a response that guards protect
+			continue
+		case p.Inline:
+			out = a.inlinePolicy(rule, p)
+		default:
+			out = Policy{Object: p.Policy.String(), Target: p.Target.String(), Section: p.Section, Detail: a.settings(p.Policy, p.Omitted)}
+		}
+		out.Restricts, out.Omitted = p.Restricts && !denied, strings.Join(p.Omitted, ", ")
+		a.Policies = append(a.Policies, out)
 		if p.RedirectsFirst {
-			a.note("the rule only redirects to HTTPS, so %s asks for no credentials here", p.Policy)
+			a.note("the rule only redirects to HTTPS, so %s asks for no credentials here", out.Object)
 		}
 	}
 	site := routepolicy.Site{Route: rule.Origin, Listener: key.Section{Parent: a.listener.Parent(), Section: a.listener.Name}, Gateway: a.gateway.Name}
@@ -50,8 +57,8 @@ func (a *attempt) addLosingPolicy(k object.Key, own []policy.Target, applied []r
 	for _, p := range applied {
 		switch at := slices.Index(targets, policy.Target{Object: p.Target, Section: p.Section}); {
 		case at < level:
-			specific = append(specific, p.Policy.String())
-		case at == level && !a.binding(p.Policy):
+			specific = append(specific, policyName(p))
+		case at == level && !p.Inline && !a.binding(p.Policy):
 			rival = p.Policy.String()
 		}
 	}
@@ -86,13 +93,18 @@ func (a *attempt) policyProblem(k object.Key) string {
 
 // settings lists the fields that a policy's spec sets, other than the omitted ones.
 func (a *attempt) settings(k object.Key, omitted []string) string {
-	return strings.Join(slices.DeleteFunc(a.specFields(k), func(name string) bool { return name == "targetRefs" || slices.Contains(omitted, name) }), ", ")
+	return strings.Join(without(specFields(a.in.Objects[k]), omitted), ", ")
 }
 
-func (a *attempt) binding(k object.Key) bool { return slices.Contains(a.specFields(k), "binding") }
+// without removes the targets and the omitted settings from the fields of a spec.
+func without(fields, omitted []string) []string {
+	return slices.DeleteFunc(fields, func(name string) bool { return name == "targetRefs" || slices.Contains(omitted, name) })
+}
 
-func (a *attempt) specFields(k object.Key) []string {
-	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(a.in.Objects[k])
+func (a *attempt) binding(k object.Key) bool { return slices.Contains(specFields(a.in.Objects[k]), "binding") }
+
+func specFields(o object.Object) []string {
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	spec, valid := fields["spec"].(map[string]any)
 	if err != nil || !valid {
 		return nil

@@ -68,6 +68,10 @@ type attempt struct {
 	forwarder object.Key       // the layer 4 route that receives the connection, if any
 	tried     map[matchID]bool // nil unless the request reached the routes of a listener
 	used      []object.Key     // the objects that the result depends on
+
+	triedIngresses map[object.Key]bool
+	triedFields    map[ingressField]bool
+	selectedPath   ingressPath // zero unless the path of an Ingress is selected
 }
 
 // matchID identifies a match of a route.
@@ -87,9 +91,9 @@ func (t *tracer) run(name string) (*Result, error) {
 			return nil, fmt.Errorf("trace the request through Gateway %s: %w", gw.Name, err)
 		}
 	}
-	slices.SortStableFunc(attempts, func(a, b *attempt) int { return cmp.Compare(b.stage, a.stage) })
+	slices.SortStableFunc(attempts, func(a, b *attempt) int { return b.compare(a) })
 	best, others := attempts[0], attempts[1:]
-	if len(others) > 0 && others[0].stage == best.stage {
+	if len(others) > 0 && others[0].compare(best) == 0 {
 		return nil, t.tie(attempts)
 	}
 	if best.stage == noPort && t.request.protocol == gatewayv1.TCPProtocolType && best.hasTCPPort() { // the connection would not be closed
@@ -97,6 +101,9 @@ func (t *tracer) run(name string) (*Result, error) {
 	}
 	best.addUnattached()
 	for _, a := range others {
+		if a.isAssumed() {
+			continue
+		}
 		field := map[stage]string{noPort: fieldPort, noListener: fieldHostname}[a.stage]
 		best.add(Candidate{Object: a.Gateway, Reason: NoMatch, Field: field, Message: a.Outcomes[0].Message})
 	}
@@ -104,6 +111,19 @@ func (t *tracer) run(name string) (*Result, error) {
 	best.addInputNotes()
 	return &best.Result, nil
 }
+
+// compare orders attempts by how far they get. Among equals, a Gateway of the input exceeds an assumed one.
+func (a *attempt) compare(o *attempt) int {
+	given := func(a *attempt) int {
+		if a.isAssumed() {
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(cmp.Compare(a.stage, o.stage), cmp.Compare(given(a), given(o)))
+}
+
+func (a *attempt) isAssumed() bool { return a.in.Stubs[a.gateway.Name.Object(object.Gateway)] }
 
 // gateways returns at least one Gateway to try.
 func (t *tracer) gateways(name string) ([]translate.GatewayView, error) {
@@ -137,7 +157,7 @@ func (t *tracer) gateways(name string) ([]translate.GatewayView, error) {
 func (t *tracer) tie(attempts []*attempt) error {
 	var names []string
 	for _, a := range attempts {
-		if a.stage != attempts[0].stage {
+		if a.compare(attempts[0]) != 0 {
 			break
 		}
 		if names = append(names, a.gateway.Name.String()); a.stage == noPort {
@@ -160,6 +180,8 @@ func (t *tracer) try(gw translate.GatewayView) (*attempt, error) {
 		a.closeConnection()
 	case l != nil && l.Layer4():
 		a.traceLayer4()
+	case len(a.ingressTLS().Passthrough.Targets) > 0:
+		a.tracePassthrough(a.ingressTLS().Passthrough)
 	default:
 		err := a.traceHTTP()
 		return a, err

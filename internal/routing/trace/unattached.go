@@ -24,6 +24,9 @@ func (a *attempt) addUnattached() {
 		what, host = "TLS server name", a.Request.ServerName
 	}
 	for _, k := range a.keys {
+		if k.Kind == object.Ingress && !a.listener.Layer4() {
+			a.addUnattachedIngress(k)
+		}
 		kind, isRoute := a.kinds.Find(k.Kind)
 		if !isRoute || !slices.Contains(kind.Protocols, a.listener.Protocol) {
 			continue

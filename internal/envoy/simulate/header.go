@@ -1,0 +1,65 @@
+package simulate
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+
+	"aether.io/aether/internal/envoy/hcm"
+)
+
+// VerifyClient applies the changes of a filter chain that has its own client certificate settings, for a client with
+// a valid certificate. The headers with the certificate's names stay unset.
+func (r *Received) VerifyClient(label string, headers []hcm.CertificateHeader) {
+	for _, h := range headers {
+		if len(r.Values(h.Name)) > 0 {
+			r.Removed[h.Name] = fromCertificate
+			r.Headers = slices.DeleteFunc(r.Headers, func(o Header) bool { return o.Name == h.Name })
+		}
+		if h.Detail == "Result" {
+			r.add(Header{Name: h.Name, Value: "SUCCESS"})
+		}
+	}
+	r.add(Header{Name: hcm.ClientsHeader, Value: label})
+}
+
+// responseHeader returns the value of a response header after a route has overwritten it.
+func (r Request) responseHeader(changes []*corev3.HeaderValueOption, name, value string) (string, error) {
+	for _, c := range changes {
+		if h := c.GetHeader(); strings.EqualFold(h.GetKey(), name) && c.GetAppendAction() == corev3.HeaderValueOption_OVERWRITE_IF_EXISTS_OR_ADD {
+			text, err := r.format(h.GetValue())
+			if err != nil {
+				return "", fmt.Errorf("header %s: %w", name, err)
+			}
+			if text != "" {
+				value = text
+			}
+		}
+	}
+	return value, nil
+}
+
+// formatCommand matches a command of an Envoy format string, or an escaped percent sign.
+var formatCommand = regexp.MustCompile(`%[^%]*%`)
+
+// format evaluates an Envoy format string.
+func (r Request) format(text string) (out string, err error) {
+	values := map[string]string{
+		"%%": "%", "%PATH(NQ:PATH)%": r.Path, "%CEL(request.query)%": strings.TrimPrefix(r.Query, "?"),
+		"%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%": r.Client.String(),
+	}
+	out = formatCommand.ReplaceAllStringFunc(text, func(command string) string {
+		if name, isHeader := strings.CutPrefix(command, "%REQ("); isHeader {
+			return strings.Join(r.Values(strings.TrimSuffix(name, ")%")), ",")
+		}
+		value, known := values[command]
+		if !known {
+			err = fmt.Errorf("format command %s is not supported", command)
+		}
+		return value
+	})
+	return out, err
+}
