@@ -135,7 +135,7 @@ func (t *tracing) load(ctx context.Context, files []string, stdin io.Reader, std
 	if err != nil {
 		return nil, err
 	}
-	a.c.Assumed.Disabled = a.c.Live && !a.withoutAether // the trace shows what the installation serves
+	a.c.Assumed.Disabled = a.c.Live && !a.withoutAether                                    // the trace shows what the installation serves
 	for _, kind := range []object.Kind{object.Gateway, object.HTTPRoute, object.Service} { // Services map the ports of Gateways
 		if why, unlisted := a.c.Unlisted[kind]; unlisted {
 			return nil, fmt.Errorf("list the kind %s: %s", kind, why)

@@ -41,3 +41,14 @@ func TestTraceIngressOnAClusterWithoutAether(t *testing.T) {
 		}
 	}
 }
+
+func TestTraceIngressUnderAPolicyOfItsGateway(t *testing.T) {
+	const in = `{apiVersion: config.aether.io/v1, kind: AuthPolicy, metadata: {name: staff, namespace: aether-system}, spec: {
+  targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: assumed}], clientIP: {allow: [192.0.2.0/24]}}}`
+	out, _, err := execute(t, in, "trace", "http://api.example.com/api/a", "-", "testdata/trace/ingress.yaml")
+	for _, want := range []string{"AuthPolicy/aether-system/staff on Gateway/aether-system/assumed: clientIP", "Ingress/default/api: settings of an AuthPolicy: basic (auth-secret)"} {
+		if err != nil || !strings.Contains(out, want) {
+			t.Errorf("got %v, want %q in:\n%s", err, want, out)
+		}
+	}
+}

@@ -130,7 +130,7 @@ type Translation struct {
 	Findings []Finding
 	// Verdicts has an entry for each Ingress that is invalid or has a class of Aether, and then one with their
 	// counts. It is empty if there is no such Ingress.
-	Verdicts []Finding
+	Verdicts  []Finding
 	Graph     *routing.Graph
 	Objects   map[object.Key]object.Object // the valid input objects and the stubs
 	Stubs     map[object.Key]bool

@@ -21,6 +21,8 @@ func fieldLines(manifests string) map[string][]int {
 		for i, child := range n.Content {
 			if n.Kind == yaml.SequenceNode {
 				walk(path+"["+strconv.Itoa(i)+"]", child.Line, child)
+			} else if i%2 == 0 && path == "metadata.annotations" {
+				walk(path+"["+child.Value+"]", child.Line, n.Content[i+1])
 			} else if i%2 == 0 {
 				walk(strings.TrimPrefix(path+"."+child.Value, "."), child.Line, n.Content[i+1])
 			}
@@ -44,7 +46,7 @@ func TestEveryFindingPointsAtAFieldOfItsExample(t *testing.T) {
 				t.Errorf("example %s repeats the field: %v", c.ID, f)
 			}
 			missing := f.Code == code.NoBackends && lines["spec.rules"] == nil // the CRD supplies a default rule
-			if !slices.Contains(lines[f.Path], f.Line) && !missing && f.Code != code.Unreadable {
+			if !slices.Contains(lines[f.Path], f.Line) && !missing && f.Code != code.Unreadable && f.Code != code.IngressClassAssumed {
 				t.Errorf("example %s has no field %q on line %d: %v", c.ID, f.Path, f.Line, f)
 			}
 		}

@@ -76,7 +76,9 @@ type ingressWalk struct {
 // add records the first reference to each Secret and Service port.
 func (w *ingressWalk) add(r reference) {
 	r.From = w.from
-	if !slices.ContainsFunc(w.found, func(o reference) bool { return o.To == r.To && o.Port == r.Port && o.PortName == r.PortName && o.Use == r.Use }) {
+	if !slices.ContainsFunc(w.found, func(o reference) bool {
+		return o.To == r.To && o.Port == r.Port && o.PortName == r.PortName && o.Use == r.Use
+	}) {
 		w.found = append(w.found, r)
 	}
 }
@@ -126,7 +128,10 @@ func (w *ingressWalk) env() expansion.Env {
 		},
 		Serves:       func(b expansion.Backend) bool { own(b); return false },
 		HasTLSPolicy: func(expansion.Backend) bool { return true },
-		Port:         func(b expansion.Backend) (int32, condition.Problem) { own(b); return max(b.Port, 1), condition.Problem{} },
+		Port: func(b expansion.Backend) (int32, condition.Problem) {
+			own(b)
+			return max(b.Port, 1), condition.Problem{}
+		},
 		CAProblem: func(n key.Name) string {
 			if n.Namespace == w.from.Namespace {
 				w.secret(annotationsPath, n, anyCertificate)

@@ -80,6 +80,20 @@ func aConditionWithoutACode(*testing.T) []analyze.Finding {
 // remaining lifetime.
 func aCertificate(t *testing.T, host string, left time.Duration) []analyze.Finding {
 	t.Helper()
+	return run(t, config(code.Anywhere), `
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: web}
+spec:
+  gatewayClassName: coxswain
+  listeners:
+  - {name: https, protocol: HTTPS, port: 443, hostname: shop.example.com, tls: {certificateRefs: [{name: shop}]}}
+`+aTLSSecret(t, host, left))
+}
+
+// aTLSSecret returns the Secret shop, with a certificate that expires after the given time.
+func aTLSSecret(t *testing.T, host string, left time.Duration) string {
+	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -96,15 +110,7 @@ func aCertificate(t *testing.T, host string, left time.Duration) []analyze.Findi
 	block := func(kind string, data []byte) string {
 		return "    " + strings.ReplaceAll(strings.TrimSpace(string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: data}))), "\n", "\n    ") + "\n"
 	}
-	return run(t, config(code.Anywhere), fmt.Sprintf(`
-apiVersion: gateway.networking.k8s.io/v1
-kind: Gateway
-metadata: {name: web}
-spec:
-  gatewayClassName: coxswain
-  listeners:
-  - {name: https, protocol: HTTPS, port: 443, hostname: shop.example.com, tls: {certificateRefs: [{name: shop}]}}
----
+	return fmt.Sprintf(`---
 apiVersion: v1
 kind: Secret
 metadata: {name: shop}
@@ -112,7 +118,7 @@ type: kubernetes.io/tls
 stringData:
   tls.crt: |
 %s  tls.key: |
-%s`, block("CERTIFICATE", der), block("PRIVATE KEY", text)))
+%s`, block("CERTIFICATE", der), block("PRIVATE KEY", text))
 }
 
 func TestValidCertificateHasNoFindings(t *testing.T) {

@@ -41,7 +41,8 @@ func (a *attempt) traceHTTP() error {
 		a.respond(421, fmt.Sprintf("the TLS server name selects listener %s, but the host %s belongs to another listener", l.Name, r.host))
 		return nil
 	}
-	a.tried, a.triedIngresses, a.triedFields = map[matchID]bool{}, map[object.Key]bool{}, map[ingressField]bool{}
+	a.tried, a.triedHosts = map[matchID]bool{}, map[string]bool{}
+	a.triedIngresses, a.triedFields = map[object.Key]bool{}, map[ingressField]bool{}
 	if len(found.Entries) == 0 {
 		a.respond(404, fmt.Sprintf("listener %s has no route for the host %s", l.Name, r.host))
 		return nil
@@ -116,6 +117,7 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 
 // firstTry records an entry, and reports whether it is new. A route with several hostnames is in several virtual hosts.
 func (a *attempt) firstTry(e *table.Entry) bool {
+	a.triedHosts[e.Host.Name] = true
 	if e.Origin.Kind == object.Ingress { // it has other matches in each virtual host
 		a.triedIngresses[e.Origin], a.triedFields[ingressField{e.Origin, fieldOf(e)}] = true, true
 		return true

@@ -71,6 +71,8 @@ func (t *tracer) describeIngressPath(e *table.Entry) string {
 	switch {
 	case ruleName(e) == expansion.DefaultRule:
 		return "any other path"
+	case ruleName(e) == expansion.AliasRule:
+		return "any path"
 	case !exists:
 		return describePath(e.Path)
 	case e.Path.Kind == route.PathRegex:

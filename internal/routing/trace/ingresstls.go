@@ -37,7 +37,7 @@ func (a *attempt) tracePassthrough(forward translate.Forward) {
 func (a *attempt) applyIngressTLS(received *simulate.Received) {
 	chain := a.ingressTLS()
 	if len(chain.Secrets) > 0 {
-		a.note("the host has the certificate of Secret %s", chain.Secrets[0])
+		a.note("the proxy presents the certificate of Secret %s", chain.Secrets[0])
 	}
 	if chain.Clients.Label != "" {
 		received.VerifyClient(chain.Clients.Label, chain.Headers)

@@ -38,6 +38,8 @@ func (a *attempt) addUnattachedIngress(k object.Key) {
 		c.Reason, c.Message = Rejected, bindings[0].Rejected.Message
 	case a.isCanary(k):
 		c.Reason, c.Field, c.Message = NoMatch, fieldPath, "it is a canary for other paths"
+	case slices.ContainsFunc(bindings[0].Hosts, func(h key.Host) bool { return h.Table == a.listener.Table && a.triedHosts[h.Host] }):
+		c.Reason, c.Field, c.Message = NoMatch, fieldPath, "it has no path in effect for the host"
 	case slices.ContainsFunc(bindings[0].Hosts, func(h key.Host) bool { return h.Table == a.listener.Table && hostname.Covers(h.Host, host) }):
 		c.Reason, c.Message = LowerPrecedence, "a route or Ingress with a more specific host keeps its requests from this one"
 	default:

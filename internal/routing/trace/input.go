@@ -34,6 +34,7 @@ func (a *attempt) locateRule(k object.Key, path string) {
 // implementations that a reader might expect to apply.
 func (a *attempt) addInputNotes() {
 	var invalid, unlisted []string
+	assumed := false // a note already describes the Gateway
 	for _, f := range a.in.Findings {
 		k, _ := object.ParseKey(f.Object)
 		d := a.in.Documents[k]
@@ -41,6 +42,7 @@ func (a *attempt) addInputNotes() {
 		case f.Code == code.Unlisted:
 			unlisted = append(unlisted, f.Object)
 		case f.Code == code.IngressClassAssumed && a.isAssumed():
+			assumed = true
 			a.note("%s", f.Message)
 		case f.Code == code.NoEffect && slices.ContainsFunc(a.used, func(k object.Key) bool { return slices.Contains(f.Affects, k.String()) }):
 			a.note("%s %s", f.Object, f.Message)
@@ -49,7 +51,7 @@ func (a *attempt) addInputNotes() {
 		}
 	}
 	for _, k := range a.used {
-		if a.in.Stubs[k] {
+		if a.in.Stubs[k] && (k.Kind != object.Gateway || !assumed) {
 			a.note("%s is not in the input and is assumed to exist", k)
 		}
 	}

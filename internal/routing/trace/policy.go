@@ -101,7 +101,9 @@ func without(fields, omitted []string) []string {
 	return slices.DeleteFunc(fields, func(name string) bool { return name == "targetRefs" || slices.Contains(omitted, name) })
 }
 
-func (a *attempt) binding(k object.Key) bool { return slices.Contains(specFields(a.in.Objects[k]), "binding") }
+func (a *attempt) binding(k object.Key) bool {
+	return slices.Contains(specFields(a.in.Objects[k]), "binding")
+}
 
 func specFields(o object.Object) []string {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)

@@ -71,7 +71,8 @@ type attempt struct {
 
 	triedIngresses map[object.Key]bool
 	triedFields    map[ingressField]bool
-	selectedPath   ingressPath // zero unless the path of an Ingress is selected
+	triedHosts     map[string]bool // the virtual hosts
+	selectedPath   ingressPath     // zero unless the path of an Ingress is selected
 }
 
 // matchID identifies a match of a route.

@@ -1,5 +1,5 @@
-apiVersion: networking.k8s.io/v1
-kind: Ingress
+apiVersion: traefik.io/v1alpha1
+kind: IngressRoute
 metadata: {name: shop}
 #### fixed
 apiVersion: gateway.networking.k8s.io/v1
