@@ -174,7 +174,8 @@ type analysis struct {
 	tables    map[scopedName]*resource.Resource // the generated route scopes
 	findings  []Finding
 
-	assumedParameters []object.Key // the GatewayParameters of the stub Gateways
+	assumedParameters   []object.Key // the GatewayParameters of the stub Gateways
+	mayUseExternalNames bool         // an Ingress has an external check without a Service, or an ExternalName Service
 }
 
 func newAnalysis(c Config, documents []Document) *analysis {

@@ -52,7 +52,7 @@ func (a *analysis) lintExternalNames() {
 		o.Spec.Backends.AllowExternalNames = new(false)
 		deny, restore = append(deny, object.Change{Key: k, Object: o}), append(restore, object.Change{Key: k, Object: a.objects[k]})
 	}
-	if len(deny) == 0 {
+	if len(deny) == 0 || !a.mayUseExternalNames { // the comparison compiles every Ingress twice more
 		return
 	}
 	allowed := maps.Clone(a.statuses)

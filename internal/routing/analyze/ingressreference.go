@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 
 	"aether.io/aether/internal/model/object"
@@ -88,6 +89,9 @@ func (w *ingressWalk) backend(b expansion.Backend) {
 	if r.Port == 0 && r.PortName == "" { // any first port will do
 		r.Port = 80
 	}
+	if s, is := w.a.objects[r.To].(*corev1.Service); is && s.Spec.Type == corev1.ServiceTypeExternalName {
+		w.a.mayUseExternalNames = true
+	}
 	w.add(r)
 }
 
@@ -149,6 +153,9 @@ func (w *ingressWalk) expand(e expansion.Expander) {
 				if b.Field == "" && rule.Name == expansion.DefaultRule { // the default backend of the class
 					w.backend(b)
 				}
+			}
+			if rule.Auth != nil && rule.Auth.External != nil && rule.Auth.External.BackendRef.Name == "" {
+				w.a.mayUseExternalNames = true
 			}
 			if rule.Auth == nil || rule.Auth.Basic == nil || rule.Owner != nameOf(w.from) {
 				continue
