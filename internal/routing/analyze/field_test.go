@@ -19,11 +19,12 @@ func fieldLines(manifests string) map[string][]int {
 	walk = func(path string, line int, n *yaml.Node) {
 		out[path] = append(out[path], line)
 		for i, child := range n.Content {
-			if n.Kind == yaml.SequenceNode {
+			switch {
+			case n.Kind == yaml.SequenceNode:
 				walk(path+"["+strconv.Itoa(i)+"]", child.Line, child)
-			} else if i%2 == 0 && path == "metadata.annotations" {
+			case i%2 == 0 && path == "metadata.annotations":
 				walk(path+"["+child.Value+"]", child.Line, n.Content[i+1])
-			} else if i%2 == 0 {
+			case i%2 == 0:
 				walk(strings.TrimPrefix(path+"."+child.Value, "."), child.Line, n.Content[i+1])
 			}
 		}

@@ -137,7 +137,7 @@ const lastPort = 65535
 func (a *analysis) addPort(s *corev1.Service, r reference) {
 	port := corev1.ServicePort{Port: r.Port, Name: stubPortName(r.Port), Protocol: corev1.ProtocolTCP}
 	if r.PortName != "" {
-		port.Port, port.Name = lastPort-int32(len(s.Spec.Ports)), r.PortName //nolint:gosec // a Service has few ports
+		port.Port, port.Name = lastPort-int32(len(s.Spec.Ports)), r.PortName
 	}
 	if r.UDP {
 		port.Name, port.Protocol = port.Name+"-udp", corev1.ProtocolUDP

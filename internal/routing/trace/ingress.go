@@ -191,7 +191,7 @@ func (a *attempt) ingressResponse(rule selectedRule, status uint32) string {
 			general = append(general, p)
 		}
 	}
-	switch problems := append(general, own...); {
+	switch problems := slices.Concat(general, own); {
 	case status == 503 && len(problems) > 0:
 		return condition.Combine(problems).Message
 	case slices.ContainsFunc(rule.Policies, func(p route.AppliedPolicy) bool { return p.Denies }):
