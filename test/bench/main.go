@@ -31,6 +31,7 @@ const (
 type options struct {
 	aetherctl, envoy, nginx, cluster, only, baseline, plots string
 	edits, writers, routes, largest, rounds, proxies        int
+	ingresses                                               int
 	outage, resting                                         time.Duration
 	gatewayPolicy, exact                                    bool
 }
@@ -58,6 +59,7 @@ func main() {
   edits       the API server's share of that propagation, and responses while a route is edited (routes runs this with -cluster)
   policy      CPU time per request of a route without a policy, next to routes with policies
   auth        CPU time per request with a password, a session, a token or an hourly limit, next to an open route
+  ingress     new hosts, memory and CPU time per request with many Ingresses, beside HTTPRoutes and Traefik (needs micromamba)
   burst       status writes when many routes are created at once
   rest        the controller's CPU and memory use with many routes
   meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
@@ -68,6 +70,7 @@ func main() {
 	flag.StringVar(&o.baseline, "baseline", "", "released version or git revision to compare with (default: the first release)")
 	flag.IntVar(&o.routes, "routes", existing, "routes, edits: number of existing routes")
 	flag.IntVar(&o.largest, "largest", 30000, "standalone, memory: largest number of routes")
+	flag.IntVar(&o.ingresses, "ingresses", 10000, "ingress: number of existing Ingresses; three in ten have their own certificate")
 	flag.StringVar(&o.plots, "plots", "", "standalone: directory for SVG plots of the results (default: no plots)")
 	flag.BoolVar(&o.gatewayPolicy, "gateway-policy", false, "standalone: attach a rate limit to the Gateway, which the released revision and the floor lack")
 	flag.BoolVar(&o.exact, "exact", false, "proxy: measure only an exact hostname with Single scopes")
@@ -89,13 +92,13 @@ func runAll(ctx context.Context, o options) error {
 	if min(o.edits, o.writers, o.routes, o.rounds, o.proxies) < 1 {
 		return errors.New("-edits, -writers, -routes, -rounds and -proxies must be at least 1")
 	}
-	if o.largest < 10 {
-		return errors.New("-largest must be at least 10")
+	if min(o.largest, o.ingresses) < 10 {
+		return errors.New("-largest and -ingresses must be at least 10")
 	}
 	if o.resting < time.Second {
 		return errors.New("-resting must be at least 1s")
 	}
-	all := "standalone,collector,proxy,tls,routes,edits,memory,burst,rest,meshconfig,fleet,scale"
+	all := "standalone,collector,proxy,tls,routes,edits,ingress,memory,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
 		all = "standalone,routes,policy"
 	}
@@ -130,6 +133,7 @@ type benchmark func(context.Context, options) error
 func benchmarks(o options) map[string]benchmark {
 	all := map[string]benchmark{
 		"standalone": growth, "proxy": proxyCost, "tls": tlsCost, "prices": prices, "policy": policyCost, "auth": authCost, "scale": scale,
+		"ingress":   ingressCost,
 		"collector": func(ctx context.Context, o options) error { return withCollectors(ctx, o.envoy) },
 	}
 	for _, name := range []string{"routes", "edits", "memory", "burst", "rest", "meshconfig", "fleet"} {

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -82,6 +84,7 @@ func (c *comparison) row(format func(cost float64) string) string {
 // runningProxy is one listener of an Envoy or nginx process, and the way in which clients connect to it.
 type runningProxy struct {
 	port, pid int
+	address   string // if set, the host:port that clients connect to, in place of port on 127.0.0.1
 	logs      func() string
 	tls       *tls.Config   // nil for cleartext
 	reconnect bool          // each request opens a new connection
@@ -95,6 +98,14 @@ func (p runningProxy) cpu() (total time.Duration, err error) {
 		total, err = total+used, errors.Join(err, readErr)
 	}
 	return total, err
+}
+
+func (p runningProxy) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	address = cmp.Or(p.address, address)
+	if p.tls != nil {
+		return (&tls.Dialer{Config: p.tls}).DialContext(ctx, network, address)
+	}
+	return (&net.Dialer{}).DialContext(ctx, network, address)
 }
 
 // templated gives each request the host and the headers of a template, if there is one.
@@ -116,10 +127,7 @@ func (t templated) RoundTrip(r *http.Request) (*http.Response, error) {
 func (p runningProxy) slice(ctx context.Context, host string) (time.Duration, error) {
 	clients := make([]*http.Client, sliceClients)
 	for i := range clients {
-		transport := &http.Transport{DisableKeepAlives: p.reconnect}
-		if p.tls != nil {
-			transport.DialContext = (&tls.Dialer{Config: p.tls}).DialContext
-		}
+		transport := &http.Transport{DisableKeepAlives: p.reconnect, DialContext: p.dial}
 		clients[i] = &http.Client{Timeout: 5 * time.Second, Transport: templated{transport, p.template}}
 	}
 	defer func() {

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -34,6 +35,7 @@ type API struct {
 	Discovery discoveryclient.DiscoveryV1Interface
 	gateway   rest.Interface
 	own       rest.Interface
+	ingress   rest.Interface
 }
 
 // Object is a Kubernetes API object.
@@ -44,7 +46,7 @@ type Object interface {
 
 func newAPI(config *rest.Config) (*API, error) {
 	scheme := runtime.NewScheme()
-	if err := errors.Join(gatewayv1.Install(scheme), configv1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(gatewayv1.Install(scheme), configv1.AddToScheme(scheme), networkingv1.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
 	client := func(gv schema.GroupVersion) (rest.Interface, error) {
@@ -54,11 +56,12 @@ func newAPI(config *rest.Config) (*API, error) {
 		return rest.RESTClientFor(c)
 	}
 	var a API
-	var errs [4]error
+	var errs [5]error
 	a.Core, errs[0] = coreclient.NewForConfig(config)
 	a.Discovery, errs[1] = discoveryclient.NewForConfig(config)
 	a.gateway, errs[2] = client(schema.GroupVersion(gatewayv1.GroupVersion))
 	a.own, errs[3] = client(configv1.GroupVersion())
+	a.ingress, errs[4] = client(networkingv1.SchemeGroupVersion)
 	return &a, errors.Join(errs[:]...)
 }
 
@@ -70,6 +73,14 @@ func (a *API) at(o Object) (client rest.Interface, resource string, namespaced b
 		return a.gateway, "gateways", true
 	case *gatewayv1.HTTPRoute:
 		return a.gateway, "httproutes", true
+	case *gatewayv1.ListenerSet:
+		return a.gateway, "listenersets", true
+	case *networkingv1.Ingress:
+		return a.ingress, "ingresses", true
+	case *networkingv1.IngressClass:
+		return a.ingress, "ingressclasses", false
+	case *configv1.IngressParameters:
+		return a.own, "ingressparameters", true
 	case *configv1.GatewayParameters:
 		return a.own, "gatewayparameters", true
 	case *configv1.MeshConfig:
@@ -82,6 +93,10 @@ func (a *API) at(o Object) (client rest.Interface, resource string, namespaced b
 func (a *API) Create(ctx context.Context, o Object) error {
 	var err error
 	switch o := o.(type) {
+	case *corev1.Namespace:
+		_, err = a.Core.Namespaces().Create(ctx, o, metav1.CreateOptions{})
+	case *corev1.Secret:
+		_, err = a.Core.Secrets(o.Namespace).Create(ctx, o, metav1.CreateOptions{})
 	case *corev1.Service:
 		_, err = a.Core.Services(o.Namespace).Create(ctx, o, metav1.CreateOptions{})
 	case *discoveryv1.EndpointSlice:

@@ -32,7 +32,12 @@ type program struct {
 
 // run starts a program that runs until Close.
 func (r *Rig) run(name string, args ...string) (*program, error) {
-	p := &program{cmd: exec.Command(name, args...), log: filepath.Join(r.c.Dir, filepath.Base(name)+".log")}
+	return r.start(exec.Command(name, args...))
+}
+
+func (r *Rig) start(cmd *exec.Cmd) (*program, error) {
+	name := filepath.Base(cmd.Path)
+	p := &program{cmd: cmd, log: filepath.Join(r.c.Dir, name+".log")}
 	out, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
@@ -44,7 +49,7 @@ func (r *Rig) run(name string, args ...string) (*program, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.programs[filepath.Base(name)] = p
+	r.programs[name] = p
 	r.stop = append(r.stop, func() {
 		_ = p.cmd.Process.Signal(syscall.SIGCONT) // a paused process cannot handle SIGTERM
 		_ = p.cmd.Process.Signal(syscall.SIGTERM)
@@ -56,9 +61,19 @@ func (r *Rig) run(name string, args ...string) (*program, error) {
 }
 
 // Run starts another program, which runs until Close. Its output is included in Logs.
-func (r *Rig) Run(name string, args ...string) error {
-	_, err := r.run(name, args...)
+func (r *Rig) Run(cmd *exec.Cmd) error {
+	_, err := r.start(cmd)
 	return err
+}
+
+// PIDs returns the process IDs of the programs that the rig has started, by the programs' names.
+// The API server and etcd are not included.
+func (r *Rig) PIDs() map[string]int {
+	pids := map[string]int{}
+	for name, p := range r.programs {
+		pids[name] = p.cmd.Process.Pid
+	}
+	return pids
 }
 
 // Logs returns the end of each program's log.
@@ -196,7 +211,8 @@ func (r *Rig) proxy(ctx context.Context, name, dir string) error {
 	if err := await(ctx, "Envoy's bootstrap", func(context.Context) bool { _, err := os.Stat(in("envoy.json")); return err == nil }); err != nil {
 		return err
 	}
-	_, err = r.run(r.c.Envoy, "--config-path", in("envoy.json"), "--log-level", "warn", "--concurrency", "2", "--disable-hot-restart")
+	flags := []string{"--config-path", in("envoy.json"), "--log-level", "warn", "--concurrency", "2", "--disable-hot-restart"}
+	_, err = r.run(r.c.Envoy, append(flags, r.c.EnvoyFlags...)...)
 	return err
 }
 

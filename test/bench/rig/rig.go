@@ -40,6 +40,8 @@ type Config struct {
 	// the same time need different addresses, because they allocate the same ports.
 	Bind string
 	Mesh bool // makes Start enable the mesh in the controller
+
+	EnvoyFlags []string // added to Envoy's command line
 }
 
 // Rig is a running benchmark environment.
@@ -204,6 +206,23 @@ func (r *Rig) Reach(ctx context.Context, gateway string) (string, error) {
 	return at, err
 }
 
+// Listener returns the host:port at which Envoy serves a port of a Gateway. Call Reach first. The rig must have
+// started the API server.
+func (r *Rig) Listener(ctx context.Context, gateway string, port int32) (string, error) {
+	s, err := r.API.Core.Services(release).Get(ctx, serviceName(gateway), metav1.GetOptions{})
+	if err != nil {
+		return "", err
+	}
+	for _, p := range s.Spec.Ports {
+		if p.Port == port {
+			return net.JoinHostPort(r.c.Bind, p.TargetPort.String()), nil
+		}
+	}
+	return "", fmt.Errorf("the Service of Gateway %s has no port %d", gateway, port)
+}
+
+func serviceName(gateway string) string { return Namespace + "-" + gateway + "-" + class }
+
 // Settled waits until the Gateway reports the given number of attached routes and the controller has
 // no pending status writes.
 func (r *Rig) Settled(ctx context.Context, gateway string, routes int) error {
@@ -220,7 +239,7 @@ func (r *Rig) Settled(ctx context.Context, gateway string, routes int) error {
 // reachInternal assigns an address to the Gateway's Service, since there is no load balancer
 // controller, and returns the loopback address of its target port.
 func (r *Rig) reachInternal(ctx context.Context, gateway string) (string, error) {
-	name, at := Namespace+"-"+gateway+"-"+class, ""
+	name, at := serviceName(gateway), ""
 	err := await(ctx, "Service "+name, func(ctx context.Context) bool {
 		s, err := r.API.Core.Services(release).Get(ctx, name, metav1.GetOptions{})
 		if err != nil || len(s.Spec.Ports) == 0 {

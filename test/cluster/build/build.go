@@ -62,7 +62,7 @@ func SPIRE(root string) Program {
 	return Program{Name: "spire", Dir: filepath.Join(root, "test/cluster/spire/program"), C: true}
 }
 
-// CertManager returns a binary that runs cert-manager's controllers. root is the repository root.
+// CertManager returns a binary that runs cert-manager's controllers, or its acmesolver. root is the repository root.
 func CertManager(root string) Program {
 	return Program{Name: "cert-manager", Dir: filepath.Join(root, "test/cluster/certmanager")}
 }
