@@ -204,7 +204,7 @@ fuzz: $(EMBEDDED) ## run every fuzz test for FUZZTIME (30s)
 	done
 
 .PHONY: bench
-bench: build envoy cluster-programs ## run benchmarks (needs nginx; BASELINE=revision compares route propagation; BENCHFLAGS=-help lists options)
+bench: build envoy cluster-programs ## run benchmarks (needs nginx and micromamba; BASELINE=revision compares route propagation; BENCHFLAGS=-help lists options)
 	@$(GO) build -o .build/bench ./test/bench
 	@.build/bench -baseline '$(BASELINE)' $(BENCHFLAGS)
 	@$(if $(BASELINE)$(BENCHFLAGS),,$(call on-new-cluster,bench-mesh))
@@ -322,7 +322,7 @@ spire-test: ## install SPIRE, test Aether with it, and uninstall it (after clust
 	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/spire
 
 .PHONY: cert-manager-test
-cert-manager-test: build cluster-programs envoy ## test a CA that cert-manager's controllers issue and renew
+cert-manager-test: build cluster-programs envoy cluster-down ## test a CA and Ingress certificates from cert-manager (removes a running test cluster)
 	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/certmanager
 
 .PHONY: multi-cluster-test

@@ -1,7 +1,7 @@
 //go:build cluster
 
-// Package certmanager_test tests a CA that cert-manager's controllers issue and renew, with a real API
-// server, controller, proxy and Envoy. The test takes the kubelet's part in mounting the trust bundle.
+// Package certmanager_test tests Aether with cert-manager's controllers, which issue and renew its CA, and obtain
+// certificates for Ingresses from an ACME server.
 package certmanager_test
 
 import (
@@ -33,6 +33,7 @@ import (
 // certificate names the example's Certificate and its Secret.
 const certificate = "coxswain-discovery-ca"
 
+// The test runs a real API server, controller, proxy and Envoy. It takes the kubelet's part in mounting the trust bundle.
 func TestCertManagerIssuesAndRenewsTheCA(t *testing.T) {
 	r := newRig(t)
 	r.eventually("the controller reports the missing Secret", func() error {

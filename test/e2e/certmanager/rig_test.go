@@ -4,6 +4,7 @@ package certmanager_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -61,7 +62,7 @@ func newRig(t *testing.T) *rig {
 		}
 		r.Close()
 	})
-	r.startCertManager()
+	must.NoError(r.t, r.Run(exec.Command(installCertManager(t, r.Kubectl), r.Server().Kubeconfig)))
 	port, err := freeport.Range(1)
 	must.NoError(r.t, err)
 	r.health = fmt.Sprintf("127.0.0.1:%d", port)
@@ -69,17 +70,17 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-// startCertManager installs the CRDs from cert-manager's Go module and starts its controllers.
-func (r *rig) startCertManager() {
+// installCertManager installs the CRDs from cert-manager's Go module, and returns the path of its program.
+func installCertManager(t *testing.T, kubectl func(ctx context.Context, input string, args ...string) (string, error)) string {
+	t.Helper()
 	program := build.CertManager(root)
-	path, err := program.Make(r.t.Context(), r.cache, r.t.Output())
-	must.NoError(r.t, err)
+	path := must.Get(program.Make(t.Context(), must.Get(build.Cache())(t), t.Output()))(t)
 	var module struct{ Dir string }
-	must.NoError(r.t, json.Unmarshal(r.output("go", "-C", program.Dir, "mod", "download", "-json", "github.com/cert-manager/cert-manager"), &module))
+	must.NoError(t, json.Unmarshal(output(t, "go", "-C", program.Dir, "mod", "download", "-json", "github.com/cert-manager/cert-manager"), &module))
 	crds := filepath.Join(module.Dir, "deploy/crds")
-	r.kubectl("apply", "--server-side", "-f", crds)
-	r.kubectl("wait", "--for=condition=Established", "--timeout="+timeout.String(), "-f", crds)
-	must.NoError(r.t, r.Run(path, r.Server().Kubeconfig))
+	must.Get(kubectl(t.Context(), "", "apply", "--server-side", "-f", crds))(t)
+	must.Get(kubectl(t.Context(), "", "wait", "--for=condition=Established", "--timeout="+timeout.String(), "-f", crds))(t)
+	return path
 }
 
 var rbacKind = regexp.MustCompile(`(?m)^kind: (ServiceAccount|(Cluster)?Role(Binding)?)$`)
@@ -89,7 +90,7 @@ var rbacKind = regexp.MustCompile(`(?m)^kind: (ServiceAccount|(Cluster)?Role(Bin
 func (r *rig) chartAccount() string {
 	helm, err := build.Helm(root).Find(r.cache)
 	must.NoError(r.t, err)
-	rendered := r.output(helm, "template", "aether", filepath.Join(root, "charts/aether"), "--namespace", namespace, "--set", "discovery.ca.mode=external")
+	rendered := output(r.t, helm, "template", "aether", filepath.Join(root, "charts/aether"), "--namespace", namespace, "--set", "discovery.ca.mode=external")
 	var rbac strings.Builder
 	for document := range strings.SplitSeq(string(rendered), "\n---\n") {
 		if rbacKind.MatchString(document) {
@@ -145,14 +146,14 @@ func (r *rig) kubectl(args ...string) string {
 	return strings.TrimSpace(out)
 }
 
-func (r *rig) output(name string, args ...string) []byte {
-	r.t.Helper()
+func output(t *testing.T, name string, args ...string) []byte {
+	t.Helper()
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(r.t.Context(), name, args...)
+	cmd := exec.CommandContext(t.Context(), name, args...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		r.t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
 	}
 	return out
 }
