@@ -134,4 +134,6 @@ type External struct {
 	AllowPreflights bool     `json:"allowPreflights,omitempty"`
 	// StatusOnly passes on nothing but the statuses 401 and 403 and a challenge. It requires URL.
 	StatusOnly bool `json:"statusOnly,omitempty"`
+	// ClearAuthorization removes the client's Authorization header unless the service replaces it. It requires URL.
+	ClearAuthorization bool `json:"clearAuthorization,omitempty"`
 }

@@ -18,12 +18,13 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// Content describes the processing of request and response bodies. The zero value does nothing.
+// Content describes the processing of bodies, and the edits of responses. The zero value does nothing.
 type Content struct {
 	MaxRequestBytes uint64   // 0 means unlimited
 	Codings         []Coding // the first wins if the client has no preference; empty disables compression
 	MinBytes        uint32   // responses with a smaller Content-Length are not compressed
 	MediaTypes      []string // the types to compress; required with Codings
+	Edits           *Edits   // may be nil
 }
 
 // Coding is a compression algorithm.
@@ -55,6 +56,9 @@ func (c Content) Chains() ([]stage.Chain, error) {
 		compressors = markStreamed(compressors)
 	}
 	filters = append(filters, compressors...)
+	if c.Edits != nil { // responses pass it first, so it does not see the cookies of an authorization service
+		filters = append(filters, c.Edits.filter())
+	}
 	if len(filters) == 0 {
 		return nil, nil
 	}

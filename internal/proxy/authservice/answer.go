@@ -21,6 +21,7 @@ type answer struct {
 	allowed  bool
 	decision *auth.Decision // of an authentication
 	identity http.Header    // from an authorization service, for the backend
+	removed  []string       // the request headers that the backend must not get
 	header   http.Header    // for the client, also if the request is allowed
 	status   int
 	body     string
@@ -77,7 +78,7 @@ func (a answer) encode(check string) *authv3.CheckResponse {
 		}
 	}
 	out := &authv3.CheckResponse{Status: &rpcstatus.Status{}, HttpResponse: &authv3.CheckResponse_OkResponse{
-		OkResponse: &authv3.OkHttpResponse{Headers: options(a.identity), ResponseHeadersToAdd: options(a.header)},
+		OkResponse: &authv3.OkHttpResponse{Headers: options(a.identity), HeadersToRemove: a.removed, ResponseHeadersToAdd: options(a.header)},
 	}}
 	if a.decision != nil {
 		out.DynamicMetadata = a.decision.Metadata(check)

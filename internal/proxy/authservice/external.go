@@ -56,6 +56,9 @@ func (e external) ask(ctx context.Context, r *request) (answer, error) {
 				a.identity.Set(name, strings.Join(values, ","))
 			}
 		}
+		if e.ClearAuthorization && len(a.identity.Values(auth.Authorization)) == 0 {
+			a.removed = []string{auth.Authorization}
+		}
 		return a.with("set-cookie", cookies...), nil
 	case e.StatusOnly && status != http.StatusUnauthorized && status != http.StatusForbidden:
 		return fail(http.StatusInternalServerError, "The authorization service has failed.", fmt.Errorf("ask the authorization service: status %d", status)), nil

@@ -49,19 +49,32 @@ func (x *ingressCompiler) env() expansion.Env {
 
 // port returns the number of a backend's port.
 func (x *ingressCompiler) port(b expansion.Backend) (int32, condition.Problem) {
-	if b.Port != 0 {
+	if b.Port != 0 && !b.OrTarget {
 		return b.Port, condition.Problem{}
 	}
 	s, exists := store.Get[*corev1.Service](x.config.Entries, x.node, b.Service.Object(object.Service))
-	if !exists {
-		return 0, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", b.Service)
-	}
-	for _, p := range s.Spec.Ports {
-		if cmp.Or(p.Protocol, corev1.ProtocolTCP) == corev1.ProtocolTCP && (b.PortName == "" || p.Name == b.PortName) {
-			return p.Port, condition.Problem{}
+	if exists {
+		if i := slices.IndexFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return selectsPort(b, p) }); i >= 0 {
+			return s.Spec.Ports[i].Port, condition.Problem{}
 		}
 	}
+	switch {
+	case b.Port != 0: // its cluster reports what is missing
+		return b.Port, condition.Problem{}
+	case !exists:
+		return 0, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", b.Service)
+	}
 	return 0, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port named %q", b.Service, b.PortName)
+}
+
+func selectsPort(b expansion.Backend, p corev1.ServicePort) bool {
+	switch {
+	case cmp.Or(p.Protocol, corev1.ProtocolTCP) != corev1.ProtocolTCP:
+		return false
+	case b.Port != 0:
+		return p.Port == b.Port || b.OrTarget && p.TargetPort.IntVal == b.Port
+	}
+	return b.PortName == "" || p.Name == b.PortName || b.OrTarget && p.TargetPort.StrVal == b.PortName
 }
 
 // cluster returns the cluster of a backend. It is zero if the port is unknown.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/envoy/traffic"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
@@ -27,6 +28,9 @@ type Options struct {
 	StatusOnly   bool   // the client does not get the response of an external check that denies it
 	LimitStatus  uint32 // replaces 429
 	MaxBodyBytes uint64 // replaces maxRequestBodyKiB, if that is set
+	// ClearAuthorization removes Authorization if it is an identity header that an external check does not return.
+	ClearAuthorization bool
+	Edits              *traffic.Edits // nil keeps the redirects and cookies of backends
 }
 
 // Unusable is the problem of an inline policy. Its Field is a path within the policy.

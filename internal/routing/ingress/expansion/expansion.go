@@ -108,6 +108,8 @@ type Backend struct {
 	Service  key.Name
 	Port     int32 // if it is 0 and PortName is empty, the Service's first port
 	PortName string
+	// OrTarget also selects a port by its targetPort. The first port that matches in either way applies.
+	OrTarget bool
 	Weight   uint32
 	Field    string // its field in the Ingress, or empty if another object names it
 }

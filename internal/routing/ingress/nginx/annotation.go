@@ -21,7 +21,8 @@ var implemented = strings.Fields(`
 	canary-weight-total configuration-snippet cors-allow-credentials cors-allow-headers cors-allow-methods cors-allow-origin
 	cors-expose-headers cors-max-age custom-http-errors default-backend denylist-source-range enable-cors enable-global-auth
 	force-ssl-redirect from-to-www-redirect limit-burst-multiplier limit-rpm limit-rps load-balance permanent-redirect
-	permanent-redirect-code preserve-trailing-slash proxy-body-size proxy-buffer-size proxy-next-upstream proxy-read-timeout
+	permanent-redirect-code preserve-trailing-slash proxy-body-size proxy-buffer-size proxy-cookie-domain
+	proxy-cookie-path proxy-next-upstream proxy-read-timeout proxy-redirect-from proxy-redirect-to
 	proxy-send-timeout proxy-ssl-name proxy-ssl-secret proxy-ssl-server-name proxy-ssl-verify relative-redirects rewrite-target
 	satisfy server-alias server-snippet session-cookie-domain session-cookie-expires session-cookie-max-age session-cookie-name
 	session-cookie-path session-cookie-samesite session-cookie-secure ssl-passthrough ssl-redirect temporal-redirect
@@ -33,7 +34,7 @@ var tuning = strings.Fields(`
 	auth-keepalive-requests auth-keepalive-share-vars auth-keepalive-timeout client-body-buffer-size connection-proxy-header
 	enable-rewrite-log http2-push-preload mirror-host mirror-request-body modsecurity-transaction-id proxy-buffering
 	proxy-buffers-number proxy-busy-buffers-size proxy-connect-timeout proxy-max-temp-file-size proxy-next-upstream-timeout
-	proxy-next-upstream-tries proxy-redirect-to proxy-request-buffering proxy-ssl-ciphers proxy-ssl-protocols proxy-ssl-verify-depth
+	proxy-next-upstream-tries proxy-request-buffering proxy-ssl-ciphers proxy-ssl-protocols proxy-ssl-verify-depth
 	session-cookie-change-on-failure session-cookie-conditional-samesite-none ssl-prefer-server-ciphers upstream-hash-by-subset-size`)
 
 // missing maps the annotations that Aether does not implement to what happens instead, unless they are off.
@@ -52,9 +53,6 @@ var missing = map[string]string{
 	"mirror-target":                     "requests are not mirrored; use an HTTPRoute with a RequestMirror filter",
 	"opentelemetry-operation-name":      "spans keep their default name",
 	"opentelemetry-trust-incoming-span": "the MeshConfig decides whether requests are traced",
-	"proxy-cookie-domain":               "cookies from backends are not changed",
-	"proxy-cookie-path":                 "cookies from backends are not changed",
-	"proxy-redirect-from":               "the Location header from backends is not changed",
 	"service-upstream":                  "requests go directly to the Service's endpoints, and not to its cluster IP",
 	"ssl-ciphers":                       "the host uses the Gateway's cipher suites",
 	"stream-snippet":                    "the snippet is not served; use a TCPRoute or UDPRoute",

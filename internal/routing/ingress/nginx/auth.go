@@ -40,6 +40,7 @@ func (a *authentication) checks() (n int) {
 // authentication returns nil if the Ingress has no such annotation.
 func (r *reader) authentication() *authentication {
 	a := authentication{basic: r.basic(), external: r.external(), noGlobal: !r.flag("enable-global-auth", true)}
+	r.in.identity = r.identityVariables(a.external)
 	switch kind := r.text("auth-secret-type"); kind {
 	case "", "auth-file":
 	case "auth-map":
@@ -109,7 +110,7 @@ func (r *reader) external() *configv1.ExternalAuth {
 	}
 	for _, name := range r.list("auth-response-headers") {
 		switch name = strings.ToLower(name); {
-		case !plainHeader.MatchString(name) || proxyHeader.MatchString(name):
+		case !isIdentityHeader(name):
 			r.deny("auth-response-headers", "the header %q cannot be taken from the service", name)
 		case !slices.Contains(e.IdentityHeaders, configv1.AuthIdentityHeader(name)):
 			e.IdentityHeaders = append(e.IdentityHeaders, configv1.AuthIdentityHeader(name))

@@ -2,8 +2,11 @@ package nginx
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
+
+	"aether.io/aether/internal/envoy/traffic"
 )
 
 // block holds the directives of a snippet, or of a location or an if within one.
@@ -20,6 +23,9 @@ type block struct {
 	except     *limitExcept
 	locations  []snippetLocation
 
+	cookieFlags []traffic.CookieFlags
+	identity    map[string]string // auth_request_set: the header that each variable comes from
+
 	maxBody     *uint64
 	timeout     time.Duration
 	contentType string
@@ -34,6 +40,7 @@ type header struct {
 	literal     bool     // the value has no variables
 	statuses    []uint32 // if set, only responses with one of these change
 	field       string
+	grpc        bool // from grpc_set_header, and not from proxy_set_header
 }
 
 // limitExcept holds the access rules for all methods but some.
@@ -80,13 +87,25 @@ func (b *block) then(o *block) *block {
 	if b == nil || o == nil {
 		return cmp.Or(b, o)
 	}
+	identity := map[string]string{}
+	maps.Copy(identity, b.identity)
+	maps.Copy(identity, o.identity)
 	return &block{
 		statements: slices.Concat(b.statements, o.statements), added: slices.Concat(b.added, o.added), response: slices.Concat(b.response, o.response),
 		hidden: slices.Concat(b.hidden, o.hidden), proxied: slices.Concat(b.proxied, o.proxied), input: slices.Concat(b.input, o.input),
 		access: slices.Concat(b.access, o.access), except: cmp.Or(b.except, o.except), locations: slices.Concat(b.locations, o.locations),
 		maxBody: cmp.Or(b.maxBody, o.maxBody), timeout: cmp.Or(b.timeout, o.timeout), contentType: cmp.Or(b.contentType, o.contentType),
 		internal: b.internal || o.internal, unsupported: b.unsupported || o.unsupported,
+		cookieFlags: slices.Concat(b.cookieFlags, o.cookieFlags), identity: identity,
 	}
+}
+
+// proxiedTo returns the request headers for a kind of backend. A header that only the other kind's directive sets
+// applies too, because it may have been meant to replace the client's value.
+func (b *block) proxiedTo(grpc bool) []header {
+	return slices.DeleteFunc(slices.Clone(b.proxied), func(h header) bool {
+		return h.grpc != grpc && slices.ContainsFunc(b.proxied, func(o header) bool { return o.name == h.name && o.grpc == grpc })
+	})
 }
 
 // restricts reports whether ignoring the block could let more requests, or other values, reach a backend.

@@ -3,6 +3,7 @@ package nginx
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -47,7 +48,7 @@ func (x *run) serve(s state, access []accessRule) {
 
 // policies returns the policies of an Ingress, without settings.
 func (x *run) policies(in *Ingress) expansion.Policies {
-	p := expansion.Policies{Owner: in.name(), Options: routepolicy.Options{DecodedPaths: true, StatusOnly: true, LimitStatus: 503}, Fields: map[string]string{}}
+	p := expansion.Policies{Owner: in.name(), Options: routepolicy.Options{DecodedPaths: true, StatusOnly: true, ClearAuthorization: true, LimitStatus: 503}, Fields: map[string]string{}}
 	if p.Owner != x.ingress.name() {
 		return p
 	}
@@ -66,7 +67,7 @@ func (x *run) policies(in *Ingress) expansion.Policies {
 func (x *run) authenticate(s state, r *expansion.Rule, filter *configv1.ClientIPFilter) (err error) {
 	in, spec := s.at.ingress, &configv1.AuthPolicySpec{ClientIP: filter}
 	r.Public = s.at.isChallenge() || in.auth != nil && in.auth.noGlobal && s.at.kind != fromSnippet
-	if in.auth != nil && !s.at.isChallenge() && s.at.kind != fromSnippet {
+	if s.at.authenticates() {
 		spec.Basic, r.Options.UserPerEntry = in.auth.basic, in.auth.userPerEntry
 		if in.auth.external != nil {
 			if spec.External, err = x.externalCheck(in, x.site.Host); hostVariable.MatchString(string(in.auth.external.URL)) {
@@ -106,7 +107,12 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	if timeout := s.blocks[0].timeout; timeout > 0 {
 		r.Traffic.Timeouts = idleTimeout(timeout)
 	}
-	r.Traffic.ErrorPages, r.Rewrite.Host = x.errorPages(in), in.upstream.host
+	host, err := x.fixedText(s, in.upstream.host)
+	if err != nil {
+		return r, &statement{field: in.field("upstream-vhost")}, fmt.Errorf("the host %w", err)
+	}
+	s.forwarded = true
+	r.Traffic.ErrorPages, r.Rewrite.Host, r.Options.Edits = x.errorPages(in), host, x.responseEdits(s)
 	if x.usesCORSFilter(s) {
 		r.CORS = &in.cors.CORS
 	}
@@ -155,7 +161,7 @@ func (x *run) requestHeaders(s state, r *expansion.Rule) {
 		list = append(list, header{name: "x-forwarded-prefix", value: in.prefixHeader, field: in.field("x-forwarded-prefix")})
 	}
 	repeated := map[string]bool{}
-	for i, h := range slices.Concat(list, s.blocks[0].proxied) {
+	for i, h := range slices.Concat(list, s.blocks[0].proxiedTo(r.HTTP2)) {
 		v, _ := x.headerValue(s, h) // without a value, the client's own is removed
 		if !v.computable() {
 			v = nil
@@ -235,13 +241,20 @@ func (x *run) split(s state, r expansion.Rule) {
 			x.emit(s, r)
 		}
 	}
+	only := func(chosen, other expansion.Backend) func(state) {
+		if r.Traffic.SessionCookie == nil {
+			return to(chosen)
+		}
+		other.Weight = 0 // it keeps its sessions, whose cookie precedes the choice
+		return to(chosen, other)
+	}
 	var choose func(state, []choice)
 	choose = func(s state, list []choice) {
 		switch {
 		case len(list) > 0 && list[0].canary:
-			x.ifHeader(s, list[0].header, to(c.backend), func(s state) { choose(s, list[1:]) })
+			x.ifHeader(s, list[0].header, only(c.backend, main), func(s state) { choose(s, list[1:]) })
 		case len(list) > 0:
-			x.ifHeader(s, list[0].header, to(main), func(s state) { choose(s, list[1:]) })
+			x.ifHeader(s, list[0].header, only(main, c.backend), func(s state) { choose(s, list[1:]) })
 		default:
 			weighted := []expansion.Backend{main, c.backend}
 			weighted[0].Weight, weighted[1].Weight = c.total-c.weight, c.weight

@@ -92,7 +92,7 @@ func (r snippetReader) requestHeader(b *block, d *crossplane.Directive, in conte
 	case in == inServer:
 		r.note(report.ReasonSettingIgnored, d.Line, "%s has no effect in a server-snippet, because every location has its own", d.Directive)
 	case r.usable(d, name, true):
-		b.proxied = append(b.proxied, header{name: name, value: d.Args[1], field: r.at})
+		b.proxied = append(b.proxied, header{name: name, value: d.Args[1], field: r.at, grpc: d.Directive == "grpc_set_header"})
 	}
 	return nil
 }

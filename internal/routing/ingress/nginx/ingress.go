@@ -38,7 +38,9 @@ type Ingress struct {
 	snippet      *block // configuration-snippet, then the class's snippet and the redirect annotations
 	access       []accessRule
 	auth         *authentication
+	identity     map[string]string // see [reader.identityVariables]
 	cors         *cors
+	edits        edits
 	upstream     upstream
 	traffic      *trafficv1.TrafficPolicySpec // without body, error pages and rewrites
 	maxBody      uint64

@@ -35,7 +35,7 @@ func (in *Ingress) paths(host string) iter.Seq[path] {
 			for j := range r.HTTP.Paths {
 				own := &r.HTTP.Paths[j]
 				p := path{claim: claim{cmp.Or(own.Path, "/"), ptr.Deref(own.PathType, "") == networkingv1.PathTypeExact}, name: expansion.PathName(i, j)}
-				if p.backend, p.isService = expansion.BackendOf(in.object.Namespace, &own.Backend, expansion.FieldOf(p.name)+".backend"); !yield(p) {
+				if p.backend, p.isService = in.backend(&own.Backend, expansion.FieldOf(p.name)+".backend"); !yield(p) {
 					return
 				}
 			}
@@ -53,7 +53,14 @@ func (in *Ingress) canaryPaths(host string) iter.Seq[path] {
 }
 
 func (in *Ingress) defaultBackend() (expansion.Backend, bool) {
-	return expansion.BackendOf(in.object.Namespace, in.object.Spec.DefaultBackend, "spec.defaultBackend")
+	return in.backend(in.object.Spec.DefaultBackend, "spec.defaultBackend")
+}
+
+// backend returns the Service of a backend field. ingress-nginx also accepts a targetPort in place of the port.
+func (in *Ingress) backend(from *networkingv1.IngressBackend, field string) (expansion.Backend, bool) {
+	b, isService := expansion.BackendOf(in.object.Namespace, from, field)
+	b.OrTarget = isService
+	return b, isService
 }
 
 type locationKind uint8
@@ -117,6 +124,11 @@ func (l *location) directives() *block {
 // isChallenge reports whether the location serves ACME challenges, which skip redirects and authentication.
 func (l *location) isChallenge() bool {
 	return l.kind == forwards && strings.HasPrefix(l.text, strings.TrimSuffix(hcm.ChallengePath, "/"))
+}
+
+// authenticates reports whether the authentication annotations of the Ingress apply to the location.
+func (l *location) authenticates() bool {
+	return l.ingress.auth != nil && !l.isChallenge() && l.kind != fromSnippet
 }
 
 // The last element of a rank orders the locations that an HTTPRoute would consider equal.

@@ -202,7 +202,7 @@ func (x *run) headerValue(s state, h header) (value, bool) {
 	if h.literal {
 		return constant(h.value), true
 	}
-	v, err := x.resolve(s, strings.Join(strings.FieldsFunc(h.value, func(c rune) bool { return c == '\r' || c == '\n' }), " "))
+	v, err := x.resolve(s.withIdentity(), strings.Join(strings.FieldsFunc(h.value, func(c rune) bool { return c == '\r' || c == '\n' }), " "))
 	if err == nil && !v.computable() {
 		err = errors.New("a header cannot have a group of the path")
 	}

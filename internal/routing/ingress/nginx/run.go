@@ -39,6 +39,7 @@ type state struct {
 	withCORS  bool
 	located   bool // the current path is one of at
 	excepted  bool // the method is not one that limit_except lists
+	forwarded bool // the requests go to the backend, if they pass the checks
 	variables map[string]value
 	groups    groups
 

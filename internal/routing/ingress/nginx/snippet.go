@@ -134,6 +134,10 @@ func (r snippetReader) directive(b *block, d *crossplane.Directive, in context) 
 		rule, err := parseAccess(d.Directive == "allow", d.Args[0])
 		b.access = append(b.access, rule)
 		return err
+	case "auth_request_set":
+		return b.readIdentity(d.Args, in)
+	case "proxy_cookie_flags":
+		r.cookieFlags(b, d)
 	case "limit_except":
 		return r.limitExcept(b, d)
 	case "location":
@@ -159,8 +163,11 @@ var (
 	harmless = regexp.MustCompile(`^(?:access_log|error_log|log_not_found|rewrite_log|server_tokens|chunked_transfer_encoding|sendfile|tcp_no\w+|` +
 		`keepalive_\w+|send_timeout|client_(?:body|header)_(?:buffer_size|timeout)|large_client_header_buffers|http2_\w+|port_in_redirect|` +
 		`(?:proxy|grpc)_(?:buffers?(?:_size)?|buffering|busy_buffers_size|max_temp_file_size|request_buffering|connect_timeout|http_version|` +
-		`headers_hash_\w+|socket_keepalive|pass_header|next_upstream\w*|ssl_session_reuse|cache_bypass|no_cache|ignore_client_abort))$`)
-	cosmetic = regexp.MustCompile(`^(?:subs?_filter\w*|gzip\w*|gunzip|brotli\w*|charset\w*|etag|if_modified_since|error_page|absolute_redirect|limit_rate\w*|` +
+		`headers_hash_\w+|socket_keepalive|pass_header|next_upstream\w*|ssl_session_reuse|cache_bypass|no_cache|ignore_client_abort)|` +
+		`(?:fastcgi|uwsgi|scgi)_(?:\w+_timeout|\w*buffer\w*|\w*temp_file\w*|hide_header|intercept_errors))$`)
+	// offByDefault matches the directives whose value off changes nothing, unless it would lift a check.
+	offByDefault = regexp.MustCompile(`^(?:auth_basic|auth_request|autoindex|modsecurity|(?:proxy|grpc)_ssl_verify)$`)
+	cosmetic     = regexp.MustCompile(`^(?:subs?_filter\w*|gzip\w*|gunzip|brotli\w*|charset\w*|etag|if_modified_since|error_page|absolute_redirect|limit_rate\w*|` +
 		`underscores_in_headers|ignore_invalid_headers|add_trailer|open(?:telemetry|tracing)\w*|ssl_(?:session|stapling|buffer)\w*|` +
 		`proxy_(?:cache\w*|cookie_\w+|redirect|intercept_errors|ignore_headers|force_ranges|ssl_name|ssl_server_name))$`)
 )
@@ -171,7 +178,7 @@ func isHarmless(directive string) bool { return harmless.MatchString(directive) 
 // other handles a directive that is not implemented. Any that is not known to be safe could restrict access.
 func (r snippetReader) other(d *crossplane.Directive) error {
 	switch off := slices.Equal(d.Args, []string{"off"}); {
-	case isHarmless(d.Directive), cosmetic.MatchString(d.Directive) && off:
+	case isHarmless(d.Directive), off && (cosmetic.MatchString(d.Directive) || offByDefault.MatchString(d.Directive)):
 		r.note(report.ReasonSettingIgnored, d.Line, "%s has no effect", d.Directive)
 	case cosmetic.MatchString(d.Directive):
 		r.note(report.ReasonBehaviorDiffers, d.Line, "%s is not supported, and requests are served without it", d.Directive)
@@ -233,8 +240,8 @@ func (r snippetReader) statement(b *block, d *crossplane.Directive, in context) 
 	case "break":
 		s.kind = breaks
 	case "set":
-		s.kind, s.name, s.text = sets, strings.ToLower(strings.Trim(args[0], "${}")), args[1]
-		if _, builtIn := variables[s.name]; builtIn || strings.HasPrefix(s.name, "http_") || strings.HasPrefix(s.name, "proxy_") {
+		s.kind, s.name, s.text = sets, variableName(args[0]), args[1]
+		if isReserved(s.name) {
 			err = fmt.Errorf("%s belongs to nginx or its controller", args[0])
 		}
 	case "rewrite":
@@ -267,7 +274,7 @@ func (s *statement) readTest(args []string) (err error) {
 	if len(args) != 1 && len(args) != 3 || !strings.HasPrefix(args[0], "$") {
 		return errors.New("the condition must test a variable")
 	}
-	if s.name = strings.ToLower(strings.Trim(args[0], "${}")); !testable(s.name) {
+	if s.name = variableName(args[0]); !testable(s.name) {
 		return fmt.Errorf("a condition on %s is not supported", args[0])
 	}
 	if len(args) == 1 {

@@ -21,7 +21,7 @@ import (
 type upstream struct {
 	tls, http2 bool
 	verified   bool   // TLS must use a BackendTLSPolicy
-	host       string // replaces the Host header
+	host       string // replaces the Host header; it may have variables
 	fallback   string // the Service for error pages, and for backends without endpoints
 	headersKiB uint32 // the size of response headers that must fit
 }
@@ -36,7 +36,7 @@ const (
 
 func (r *reader) readTraffic() {
 	in := r.in
-	in.upstream, in.maxBody = r.upstream(), defaultMaxBody
+	in.upstream, in.edits, in.maxBody = r.upstream(), r.edits(), defaultMaxBody
 	if text := r.text("proxy-body-size"); text != "" {
 		var err error
 		if in.maxBody, err = parseSize(text); err != nil {
@@ -89,6 +89,7 @@ func (r *reader) upstream() (u upstream) {
 	switch u.host = r.text("upstream-vhost"); {
 	case u.host == "" || hostVariable.FindString(u.host) == u.host:
 		u.host = ""
+	case strings.Contains(u.host, "$"): // it is checked for each path
 	case (route.Route{Name: "rule", Filters: route.Filters{Rewrite: route.Rewrite{Host: u.host}}}).Validate() != nil:
 		r.deny("upstream-vhost", "%q is not a hostname", u.host)
 	}

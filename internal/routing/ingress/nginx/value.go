@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -147,6 +148,8 @@ var variables = map[string]func(*run, state) value{
 	"namespace":         func(_ *run, s state) value { return constant(s.at.ingress.object.Namespace) },
 	"ingress_name":      func(_ *run, s state) value { return constant(s.at.ingress.object.Name) },
 	"service_name":      func(_ *run, s state) value { return constant(s.at.backend.Service.Name) },
+	"service_port":      servicePort,
+	"location_path":     func(_ *run, s state) value { return constant(cmp.Or(s.at.text, "/")) },
 	"ssl_client_verify": ofCertificate(verifyHeader), "ssl_client_s_dn": ofCertificate(subjectHeader), "ssl_client_i_dn": ofCertificate("ssl-client-issuer-dn"),
 }
 
@@ -198,11 +201,27 @@ func uriValue(_ *run, s state) value {
 	return value{{Part: route.Part{Kind: route.PathOnly}}}
 }
 
+func servicePort(_ *run, s state) value {
+	if port := s.at.backend.Port; port != 0 {
+		return constant(strconv.Itoa(int(port)))
+	}
+	return constant(s.at.backend.PortName)
+}
+
 func queryValue(*run, state) value { return value{{Part: route.Part{Kind: route.QueryOnly}}} }
 
 // foreign matches the other variables of nginx. Unlike those of a snippet, they are not empty until it sets them.
 var foreign = regexp.MustCompile(`^(?:(?:arg|cookie|upstream|sent|ssl|geoip2?|proxy|request|remote|realip|server|time|content|connection|limit|` +
 	`binary|body|bytes|document|nginx|pass|service|location)_\w+|request|status|is_args|hostname|msec|pid|invalid_referer)$`)
+
+// variableName converts $Name or ${Name} to name.
+func variableName(text string) string { return strings.ToLower(strings.Trim(text, "${}")) }
+
+// isReserved reports whether a snippet must not set a variable.
+func isReserved(name string) bool {
+	_, builtIn := variables[name]
+	return builtIn || strings.HasPrefix(name, "http_") || strings.HasPrefix(name, "proxy_")
+}
 
 // testable reports whether a condition can test a variable.
 func testable(name string) bool {

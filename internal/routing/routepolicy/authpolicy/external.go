@@ -26,6 +26,7 @@ func (c *compiler) external(spec *configv1.ExternalAuth) *auth.External {
 		StatusOnly: c.env.Options().StatusOnly, Any2xx: spec.AllowAny2xx, SignInURL: spec.SignInURL, AllowPreflights: spec.AllowPreflights,
 		Timeout: time.Duration(ptr.Deref(spec.TimeoutMilliseconds, defaultTimeoutMilliseconds)) * time.Millisecond,
 	}
+	out.ClearAuthorization = c.env.Options().ClearAuthorization && slices.Contains(out.IdentityHeaders, auth.Authorization)
 	if i := slices.Index(out.IdentityHeaders, c.tokenHeader()); i >= 0 && c.tokenHeader() != auth.Authorization {
 		c.identityHeader(fmt.Sprintf("spec.external.identityHeaders[%d]", i), spec.IdentityHeaders[i])
 	}

@@ -28,7 +28,7 @@ func defaultMediaTypes() []string {
 }
 
 func content(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) ([]stage.Chain, condition.Problem) {
-	m := traffic.Content{MaxRequestBytes: uint64(count(spec.MaxRequestBodyKiB, 0)) << 10}
+	m := traffic.Content{MaxRequestBytes: uint64(count(spec.MaxRequestBodyKiB, 0)) << 10, Edits: options.Edits}
 	if m.MaxRequestBytes > 0 {
 		m.MaxRequestBytes = cmp.Or(options.MaxBodyBytes, m.MaxRequestBytes)
 	}
