@@ -253,7 +253,7 @@ func (q query) kindNotFound(kinds []string) error {
 
 // shortNames maps the short names declared in CRDs to lowercase kinds.
 func shortNames() map[string]string {
-	return map[string]string{"gc": "gatewayclass", "gtw": "gateway", "lset": "listenerset", "btlspolicy": "backendtlspolicy", "mc": "meshconfig"}
+	return map[string]string{"gc": "gatewayclass", "gtw": "gateway", "ing": "ingress", "lset": "listenerset", "btlspolicy": "backendtlspolicy", "mc": "meshconfig"}
 }
 
 // sameKind reports whether typed is the singular, plural or short name of kind, ignoring case.

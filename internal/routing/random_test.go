@@ -58,6 +58,8 @@ func (g *generator) change() object.Change {
 	switch kind {
 	case object.GatewayClass:
 		key.Namespace, key.Name = "", pick(g, "ours", "theirs", "other-ours")
+	case object.IngressClass:
+		key.Namespace = ""
 	case object.Namespace:
 		key.Namespace, key.Name = "", g.namespace()
 	case object.MeshConfig:
@@ -96,6 +98,12 @@ func (g *generator) object(k object.Key) object.Object {
 		return g.listenerSet(m)
 	case object.HTTPRoute:
 		return g.route(m)
+	case object.Ingress:
+		return g.ingress(m)
+	case object.IngressClass:
+		return classFor(m, g.namespace(), pick(g, "one", "two"))
+	case object.IngressParameters:
+		return g.ingressParameters(m)
 	case "GRPCRoute":
 		return g.grpcRoute(m)
 	case "TLSRoute", "TCPRoute", "UDPRoute":

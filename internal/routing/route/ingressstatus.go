@@ -65,13 +65,17 @@ func (r *Routes) IngressStatus(c *incremental.Node, k object.Key, state IngressS
 
 func ingressConditions(rejected condition.Problem, causes []report.Cause) []metav1.Condition {
 	of := func(conditionType gatewayv1.RouteConditionType) condition.Problem {
-		var list []condition.Problem
+		var list, warnings []condition.Problem // the first problem decides the reason
 		for _, cause := range causes {
-			if cause.Type == string(conditionType) {
-				list = append(list, condition.Problemf(cause.Reason, "%s: %s", cause.Path, cause.Message))
+			switch p := condition.Problemf(cause.Reason, "%s: %s", cause.Path, cause.Message); {
+			case cause.Type != string(conditionType):
+			case cause.Reason == report.ReasonSettingIgnored || cause.Reason == report.ReasonBehaviorDiffers:
+				warnings = append(warnings, p)
+			default:
+				list = append(list, p)
 			}
 		}
-		return condition.Combine(list)
+		return condition.Combine(append(list, warnings...))
 	}
 	list := []metav1.Condition{
 		condition.TrueUnless(rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, "the Ingress is attached"),

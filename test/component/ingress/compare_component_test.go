@@ -22,7 +22,7 @@ var (
 
 const (
 	requestsPerHost = 30
-	deniedAddress = "RBAC: access denied"
+	deniedAddress   = "RBAC: access denied"
 )
 
 // The parts from which Ingresses are generated. Prefixes with and without a trailing slash differ, because nginx

@@ -90,7 +90,9 @@ func locations(members []ingress) (list []nginxLocation) {
 		}
 		list = append(list, l)
 	}
-	slices.SortStableFunc(list, func(a, b nginxLocation) int { return cmp.Or(cmp.Compare(len(b.text), len(a.text)), cmp.Compare(b.text, a.text)) })
+	slices.SortStableFunc(list, func(a, b nginxLocation) int {
+		return cmp.Or(cmp.Compare(len(b.text), len(a.text)), cmp.Compare(b.text, a.text))
+	})
 	return list
 }
 

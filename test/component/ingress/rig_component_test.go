@@ -220,7 +220,9 @@ func (in ingress) String() string {
 		paths = append(paths, fmt.Sprintf(`{path: %q, pathType: %s, backend: {service: {name: %s, port: {name: web}}}}`, p.text, kind, p.service))
 	}
 	text, _ := json.Marshal(annotations)
-	or := func(value, unset string) string { return strings.TrimPrefix(map[bool]string{true: unset, false: value}[value == ""], "-") }
+	or := func(value, unset string) string {
+		return strings.TrimPrefix(map[bool]string{true: unset, false: value}[value == ""], "-")
+	}
 	return fmt.Sprintf(`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: %q, namespace: %s, annotations: %s}, spec: {ingressClassName: %s, rules: [{host: %q, http: {paths: [%s]}}], %s}}`,
 		in.name, or(in.namespace, "default"), text, or(in.class, "nginx"), or(in.host, in.name+".test"), strings.Join(paths, ", "), in.spec)
 }

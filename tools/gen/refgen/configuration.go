@@ -64,6 +64,7 @@ A Gateway's proxies use the MeshConfig in the Gateway's namespace.
 var crdFiles = []string{
 	"charts/crds/templates/config.aether.io_meshconfigs.yaml",
 	"charts/crds/templates/config.aether.io_gatewayparameters.yaml",
+	"charts/crds/templates/config.aether.io_ingressparameters.yaml",
 	"charts/crds/templates/config.aether.io_accesspolicies.yaml",
 	"charts/crds/templates/config.aether.io_authpolicies.yaml",
 	"charts/crds/templates/config.aether.io_trafficpolicies.yaml",
