@@ -1,0 +1,195 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/ingress/migrate"
+	"aether.io/aether/internal/routing/ingress/nginx"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/source/loader"
+)
+
+// migration holds the options of the migrate command.
+type migration struct {
+	source             analysis // loads the objects
+	c                  migrate.Config
+	ingresses          []string
+	gateway, configMap string
+}
+
+func migrateCommand() *cobra.Command {
+	var m migration
+	cmd := &cobra.Command{
+		Use:   "migrate FILE|DIR|-...|-A|-n NAMESPACE",
+		Short: "Convert Ingresses to Gateway API objects and policies",
+		Long: `Print the HTTPRoutes, ListenerSets and policies that serve the same requests as Ingresses. The
+ConfigMap of ingress-nginx becomes an IngressClass with its parameters. Objects are loaded as in
+"aetherctl analyze", from files or from a cluster with or without Aether. The command changes nothing.
+
+Each difference is printed as a comment above the objects, and on standard error. A rule that
+restricts access and cannot be converted answers 503. The routes work beside the Ingresses that
+stay on the same host, so include those in the input, and select the ones to move with --ingress.
+
+Exit status: 1 if the result has an error, 2 if the command could not run, otherwise 0.`,
+		Example: `  aetherctl migrate deploy/ > routes.yaml
+  aetherctl migrate -A --ingress shop/web
+  aetherctl migrate -n shop --gateway edge/web
+  aetherctl migrate -A --configmap ingress-nginx/ingress-nginx-controller`,
+		Annotations: map[string]string{errorStatusAnnotation: "2"},
+		Args: func(_ *cobra.Command, args []string) error {
+			switch {
+			case m.source.all && len(args) > 0:
+				return errors.New("-A reads a cluster and cannot be combined with file arguments")
+			case !m.source.all && m.c.Namespace == "" && len(args) == 0:
+				return errors.New("nothing to migrate: specify files or directories, - for standard input, or -A or -n for a cluster")
+			}
+			return nil
+		},
+		RunE: m.run,
+	}
+	s := cmd.Flags()
+	s.BoolVarP(&m.source.all, "all", "A", false, "read all namespaces of a cluster instead of files")
+	s.StringVarP(&m.c.Namespace, "namespace", "n", "", "convert only the Ingresses of this namespace; without files, read a cluster")
+	s.StringSliceVar(&m.ingresses, "ingress", nil, "Ingresses to convert, as NAMESPACE/NAME, or as NAME with -n (default: all)")
+	s.StringVar(&m.gateway, "gateway", "", "parent of the routes, as NAMESPACE/NAME (default: the Gateway of the IngressClass, or else the chart's)")
+	s.StringVar(&m.configMap, "configmap", "", "ConfigMap of ingress-nginx, as NAMESPACE/NAME (default: found by its labels or name, unless Aether serves the class)")
+	s.StringSliceVar(&m.c.IgnoredKeys, "ignore-key", nil, "keys of the ConfigMap to leave out")
+	s.BoolVar(&m.c.ParametersMerged, "parameters-merged", false, "confirm that the GatewayParameters have the printed client certificate settings")
+	s.StringVar(&m.source.at.kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
+	s.StringVar(&m.source.at.context, "context", "", "without files: kubeconfig context to use (default: the current context)")
+	s.StringVar(&m.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
+	s.BoolVar(&m.source.c.Complete, "complete", false, "with files: do not assume that missing Services and Secrets exist")
+	m.source.prefixFlag(cmd)
+	cmd.MarkFlagsMutuallyExclusive("all", "namespace")
+	return cmd
+}
+
+func (m *migration) run(cmd *cobra.Command, files []string) error {
+	if err := m.check(cmd, files); err != nil {
+		return err
+	}
+	ctx := cmd.Context()
+	var result bytes.Buffer // the second reader's standard input
+	input, err := loader.New(cmd.InOrStdin())
+	if err != nil {
+		return err
+	}
+	validator, err := loader.New(&result)
+	if err != nil {
+		return err
+	}
+	m.c.Load = func(manifests []byte) ([]analyze.Document, error) {
+		result.Write(manifests)
+		return validator.Read(ctx, []string{loader.Stdin})
+	}
+	m.source.c.ControllerName, m.source.c.Now = controllerName, time.Now()
+	m.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
+	var documents []analyze.Document
+	if len(files) > 0 {
+		documents, err = m.source.files(ctx, input, files)
+	} else {
+		documents, err = m.cluster(ctx, input, cmd.ErrOrStderr())
+	}
+	if err != nil {
+		return err
+	}
+	m.c.Analysis = m.source.c
+	sections, err := migrate.Run(m.c, documents)
+	if err != nil {
+		return err
+	}
+	return printMigration(cmd.OutOrStdout(), cmd.ErrOrStderr(), sections)
+}
+
+func (m *migration) check(cmd *cobra.Command, files []string) error {
+	switch changed := cmd.Flags().Changed; {
+	case len(files) > 0 && (changed("kubeconfig") || changed("context")):
+		return errors.New("--kubeconfig and --context select a cluster and cannot be combined with file arguments")
+	case len(files) == 0 && changed("complete"):
+		return errors.New("--complete applies only to files")
+	}
+	errs := []error{m.source.checkPrefix()}
+	parse := func(flag, text string) key.Name {
+		n, valid := key.ParseName(text)
+		if !valid && text != "" {
+			errs = append(errs, fmt.Errorf("invalid --%s %q: use NAMESPACE/NAME", flag, text))
+		}
+		return n
+	}
+	m.c.Gateway, m.c.ConfigMap = parse("gateway", m.gateway), parse("configmap", m.configMap)
+	for _, text := range m.ingresses {
+		n, short := key.ParseName(m.c.Namespace + "/" + text)
+		if !short {
+			n = parse("ingress", text)
+		}
+		m.c.Ingresses = append(m.c.Ingresses, n)
+	}
+	return errors.Join(errs...)
+}
+
+// cluster lists the objects in a cluster. The list has no content for most ConfigMaps, so they are fetched by name.
+func (m *migration) cluster(ctx context.Context, reader *loader.Reader, stderr io.Writer) ([]analyze.Document, error) {
+	documents, err := m.source.cluster(ctx, reader, stderr)
+	if err != nil {
+		return nil, err
+	}
+	if why, unlisted := m.source.c.Unlisted[object.Ingress]; unlisted {
+		return nil, fmt.Errorf("list the kind %s: %s", object.Ingress, why)
+	}
+	i, err := m.source.at.dialCluster()
+	if err != nil {
+		return nil, err
+	}
+	defer i.controller.Close()
+	configMaps := corev1.SchemeGroupVersion.WithResource("configmaps")
+	m.c.FetchConfigMap = func(n key.Name) (*corev1.ConfigMap, error) {
+		return remote.Get[corev1.ConfigMap](ctx, i.cluster, remote.Collection{Resource: configMaps, Namespace: n.Namespace}, n.Name)
+	}
+	if _, unlisted := m.source.c.Unlisted[object.ConfigMap]; unlisted || m.configMap != "" {
+		return documents, nil
+	}
+	labeled, err := remote.Select[corev1.ConfigMap](ctx, i.cluster, remote.Collection{Resource: configMaps}, remote.Selector{Labels: nginx.ConfigMapLabels})
+	for n := range labeled {
+		o := &labeled[n]
+		k := object.Key{Kind: object.ConfigMap, Namespace: o.Namespace, Name: o.Name}
+		documents = append(slices.DeleteFunc(documents, func(d analyze.Document) bool { return d.Key == k }), analyze.Document{Key: k, Object: o})
+	}
+	return documents, err
+}
+
+// printMigration prints the objects with their comments, and the notes on stderr.
+func printMigration(out, stderr io.Writer, result migrate.Result) error {
+	text, err := result.YAML()
+	if err != nil {
+		return err
+	}
+	if _, err := out.Write(text); err != nil {
+		return fmt.Errorf("print the objects: %w", err)
+	}
+	for _, s := range result {
+		lines, err := s.Lines()
+		if err != nil {
+			return err
+		}
+		for _, line := range lines {
+			fmt.Fprintln(stderr, line)
+		}
+	}
+	if n := result.Errors(); n > 0 {
+		return checkError{fmt.Errorf("the result has %s; resolve them before you apply it", printer.Plural(n, "error"))}
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+package migrate
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/key"
+)
+
+// authPolicy returns the AuthPolicy of a rule without targets, or nil.
+func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
+	if r.Auth == nil {
+		return nil
+	}
+	spec := r.Auth.DeepCopy()
+	if spec.External != nil && spec.External.BackendRef.Name != "" {
+		r.relocate(&spec.External.BackendRef)
+	}
+	if r.Options.UserPerEntry && spec.Basic != nil {
+		r.site.ingress.note(Error, r.Fields["basic"], "an AuthPolicy reads its users from the entry %s in the htpasswd format; add it to Secret %s, or requests get 500",
+			configv1.BasicAuthKey, spec.Basic.SecretRef.Name)
+	}
+	spec.Merge = true
+	if r.Public { // only a policy that does not merge lifts authentication, and it lifts address lists too
+		for _, inherited := range m.inherited(r.site) {
+			spec.Merge = spec.Merge && inherited.Basic == nil && inherited.JWT == nil && inherited.OIDC == nil && inherited.External == nil
+		}
+		for _, inherited := range m.inherited(r.site) {
+			if !spec.Merge && spec.ClientIP == nil && inherited.ClientIP != nil {
+				spec.ClientIP, spec.Public = inherited.ClientIP, false
+				r.site.ingress.note(Warning, r.field(), "the AuthPolicy has a copy of the Gateway's address list, because it lifts the Gateway's other checks")
+			}
+		}
+	}
+	if spec.Public && spec.Merge {
+		return nil
+	}
+	return spec
+}
+
+// inherited returns the AuthPolicies of a site's listener and Gateway that a route can lift, the most specific first.
+func (m *migration) inherited(s *site) (list []*configv1.AuthPolicySpec) {
+	parent := s.Listener.Parent()
+	owner := parent.Object(parent.Kind)
+	for _, target := range slices.Compact([]policyTarget{{owner, s.Listener.Name}, {owner, ""}, {s.VirtualHost.Table.Gateway.Object(object.Gateway), ""}}) {
+		for _, k := range m.policies[target] {
+			if p, is := m.objects[k].(*configv1.AuthPolicy); is && !p.Spec.Binding {
+				list = append(list, &p.Spec)
+			}
+		}
+	}
+	return list
+}
+
+// policyTarget is an object, or one of its sections.
+type policyTarget struct {
+	object  object.Key
+	section string
+}
+
+// indexPolicies returns the AuthPolicies and TrafficPolicies of each target.
+func indexPolicies(objects map[object.Key]object.Object) map[policyTarget][]object.Key {
+	index := map[policyTarget][]object.Key{}
+	for _, k := range key.Sorted(objects, object.Key.Compare) {
+		var refs []gatewayv1.LocalPolicyTargetReferenceWithSectionName
+		switch p := objects[k].(type) {
+		case *configv1.AuthPolicy:
+			refs = p.Spec.TargetRefs
+		case *trafficv1.TrafficPolicy:
+			refs = p.Spec.TargetRefs
+		}
+		for _, ref := range refs {
+			t := policyTarget{object.Key{Kind: object.Kind(ref.Kind), Namespace: k.Namespace, Name: string(ref.Name)}, string(deref(ref.SectionName))}
+			index[t] = append(index[t], k)
+		}
+	}
+	return index
+}
+
+// relocate makes a reference of the rule's policies valid in the namespace of its Ingress.
+func (r *rule) relocate(ref *gatewayv1.BackendObjectReference) {
+	to := key.Resolve(r.Owner.Namespace, ref.Namespace, ref.Name)
+	ref.Namespace = r.site.ingress.namespaceOf(to)
+}
+
+// trafficPolicy returns the TrafficPolicy of a rule without targets, or nil.
+func (r *rule) trafficPolicy() *trafficv1.TrafficPolicySpec {
+	spec, in := new(deref(r.Traffic)).DeepCopy(), r.site.ingress
+	if d := r.Direct; d != nil {
+		spec.DirectResponse = &trafficv1.DirectResponse{StatusCode: int32(d.Status)}
+		if d.Body != "" {
+			spec.DirectResponse.Content = trafficv1.Content{Body: &d.Body, ContentType: optional(d.ContentType)}
+		}
+	}
+	for _, page := range spec.ErrorPages {
+		if page.BackendRef != nil {
+			r.relocate(page.BackendRef)
+		}
+	}
+	if hash := deref(spec.LoadBalancer).Hash; hash != nil && strings.HasPrefix(string(deref(hash.Name)), ":") {
+		spec.LoadBalancer = nil
+		in.note(Warning, r.Fields["loadBalancer"], "a TrafficPolicy cannot select an endpoint by the path or the host, so the default balancing applies")
+	}
+	if limit := spec.MaxRequestBodyKiB; limit != nil && r.Options.MaxBodyBytes%1024 != 0 {
+		in.note(Warning, annotations, "the limit of %d bytes for request bodies is rounded up to %d KiB", r.Options.MaxBodyBytes, *limit)
+	}
+	if reflect.ValueOf(*spec).IsZero() {
+		return nil
+	}
+	spec.Merge = true
+	return spec
+}
+
+// maxTargets is the number of targets that a policy can have.
+const maxTargets = 16
+
+// policyUse is the settings of a policy, with all their targets.
+type policyUse[Spec any] struct {
+	spec    *Spec
+	targets []gatewayv1.LocalPolicyTargetReferenceWithSectionName
+}
+
+// addTargets adds the rules of a route to the policies that they have. A policy of all rules targets the route.
+func addTargets[Spec any](uses []policyUse[Spec], route string, rules []printedRule, of func(printedRule) *Spec) []policyUse[Spec] {
+	whole := !slices.ContainsFunc(rules, func(r printedRule) bool { return !reflect.DeepEqual(of(r), of(rules[0])) })
+	for i, r := range rules {
+		if of(r) == nil || whole && i > 0 {
+			continue
+		}
+		target := targetRef(object.HTTPRoute, route)
+		if !whole {
+			target.SectionName = r.Name
+		}
+		at := slices.IndexFunc(uses, func(u policyUse[Spec]) bool { return len(u.targets) < maxTargets && reflect.DeepEqual(u.spec, of(r)) })
+		if at < 0 {
+			at, uses = len(uses), append(uses, policyUse[Spec]{spec: of(r)})
+		}
+		uses[at].targets = append(uses[at].targets, target)
+	}
+	return uses
+}
+
+func targetRef(kind object.Kind, name string) gatewayv1.LocalPolicyTargetReferenceWithSectionName {
+	return gatewayv1.LocalPolicyTargetReferenceWithSectionName{LocalPolicyTargetReference: gatewayv1.LocalPolicyTargetReference{
+		Group: gatewayv1.GroupName, Kind: gatewayv1.Kind(kind), Name: gatewayv1.ObjectName(name),
+	}}
+}
+
+// policyObjects returns the policies for the routes of an Ingress.
+func (m *migration) policyObjects(in *source, routes []printedRoute) (list []object.Object) {
+	var auth []policyUse[configv1.AuthPolicySpec]
+	var traffic []policyUse[trafficv1.TrafficPolicySpec]
+	for _, r := range routes {
+		auth = addTargets(auth, r.object.Name, r.rules, func(r printedRule) *configv1.AuthPolicySpec { return r.auth })
+		traffic = addTargets(traffic, r.object.Name, r.rules, func(r printedRule) *trafficv1.TrafficPolicySpec { return r.traffic })
+	}
+	for _, u := range auth {
+		p := &configv1.AuthPolicy{Spec: *u.spec}
+		p.Spec.TargetRefs, list = u.targets, append(list, m.name(in, object.AuthPolicy, in.name, p))
+		if e := p.Spec.External; e != nil && e.BackendRef.Name != "" {
+			in.grantService(object.AuthPolicy, e.BackendRef)
+		} else if e != nil {
+			in.needs.externalNames = true
+		}
+	}
+	for _, u := range traffic {
+		p := &trafficv1.TrafficPolicy{Spec: *u.spec}
+		p.Spec.TargetRefs, list = u.targets, append(list, m.name(in, configv1.KindTrafficPolicy, in.name, p))
+		in.needs.unverifiedTLS = in.needs.unverifiedTLS || p.Spec.BackendTLS != nil
+		for _, page := range p.Spec.ErrorPages {
+			in.grantService(configv1.KindTrafficPolicy, deref(page.BackendRef))
+		}
+	}
+	return list
+}

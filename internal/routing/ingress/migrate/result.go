@@ -1,0 +1,128 @@
+package migrate
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
+
+	"aether.io/aether/internal/model/object"
+)
+
+// Severity says how much a note matters.
+type Severity string
+
+// Values of Severity.
+const (
+	Error   Severity = "error"   // the result must not be applied as it is
+	Warning Severity = "warning" // some requests are served differently
+	Info    Severity = "info"
+)
+
+// Note describes a difference, or a step for the user.
+type Note struct {
+	Severity Severity
+	Field    string // a field of the section's subject, or empty
+	Message  string
+}
+
+// Section is the result for one subject, such as an Ingress.
+type Section struct {
+	Subject string
+	Notes   []Note
+	// Merge is an object that is only shown, because the user must merge it into an existing one.
+	Merge   []object.Object
+	Objects []object.Object
+}
+
+// Result holds the sections in the order in which their objects must be applied.
+type Result []Section
+
+func (s *Section) note(severity Severity, field, format string, args ...any) {
+	if n := (Note{severity, field, fmt.Sprintf(format, args...)}); !slices.Contains(s.Notes, n) {
+		s.Notes = append(s.Notes, n)
+	}
+}
+
+// Errors returns the number of notes with the severity Error.
+func (r Result) Errors() (n int) {
+	for _, s := range r {
+		for _, note := range s.Notes {
+			n += int(bit(note.Severity == Error))
+		}
+	}
+	return n
+}
+
+// Lines returns the section's notes, and the objects to merge. No line has a line break or a control character.
+func (s Section) Lines() ([]string, error) {
+	var lines []string
+	for _, n := range s.Notes {
+		lines = append(lines, strings.Join(slices.DeleteFunc([]string{string(n.Severity), s.Subject, n.Field, n.Message}, func(part string) bool { return part == "" }), ": "))
+	}
+	text, err := marshal(s.Merge)
+	for line := range strings.Lines(string(text)) {
+		lines = append(lines, "  "+strings.TrimSuffix(line, "\n"))
+	}
+	for i := range lines {
+		lines[i] = printable(lines[i])
+	}
+	return lines, err
+}
+
+// printable escapes the characters that could end a comment or control a terminal.
+func printable(text string) string {
+	var b strings.Builder
+	for _, c := range text {
+		if unicode.IsPrint(c) && c != unicode.ReplacementChar {
+			b.WriteRune(c)
+		} else {
+			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(c), "'"))
+		}
+	}
+	return b.String()
+}
+
+// YAML returns the objects, each section below its notes.
+func (r Result) YAML() ([]byte, error) {
+	var out bytes.Buffer
+	for _, s := range r {
+		lines, err := s.Lines()
+		if err != nil {
+			return nil, err
+		}
+		objects, err := marshal(s.Objects)
+		if err != nil {
+			return nil, err
+		}
+		if out.Len() > 0 && len(lines)+len(objects) > 0 {
+			out.WriteByte('\n')
+		}
+		for _, line := range lines {
+			out.WriteString("# " + line + "\n")
+		}
+		out.Write(objects)
+	}
+	return out.Bytes(), nil
+}
+
+// marshal returns a YAML document for each object, without a status.
+func marshal(objects []object.Object) (out []byte, err error) {
+	for _, o := range objects {
+		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
+		var text []byte
+		if delete(fields, "status"); err == nil {
+			text, err = yaml.Marshal(fields)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("encode %s/%s: %w", o.GetNamespace(), o.GetName(), err)
+		}
+		out = append(append(out, "---\n"...), text...)
+	}
+	return out, nil
+}

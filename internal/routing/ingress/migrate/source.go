@@ -1,0 +1,193 @@
+package migrate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/route"
+)
+
+// Annotation marks the objects that replace an Ingress. Its value is the namespace and name of that Ingress.
+const Annotation = "config.aether.io/migrated-from"
+
+// annotations is the field for a note that concerns no single annotation.
+const annotations = "metadata.annotations"
+
+// source is an object that is converted: a selected Ingress, or the controller's ConfigMap.
+type source struct {
+	Section
+	name    key.Name
+	object  *networkingv1.Ingress // nil for the ConfigMap
+	sites   []*site
+	guarded map[[2]string]bool // by host and rule name: see [rule]
+	closed  bool               // all rules must answer 503
+
+	listeners []*listener
+	sets      []*gatewayv1.ListenerSet
+	grants    []grant
+	needs     *needs // of its Gateway
+}
+
+// site is a host of a selected Ingress on one listener.
+type site struct {
+	route.ExpandedSite
+	ingress *source
+	rules   []*rule
+	parents []gatewayv1.ParentReference
+	closed  bool
+}
+
+// grant is a reference to another namespace.
+type grant struct {
+	kind      object.Kind
+	namespace string
+	to        object.Key
+}
+
+func newSource(o *networkingv1.Ingress, x route.Expansion) *source {
+	in := &source{name: key.Name{Namespace: o.Namespace, Name: o.Name}, object: o, guarded: map[[2]string]bool{}}
+	in.Subject = in.key().String()
+	for _, s := range x.Sites {
+		in.sites = append(in.sites, &site{ExpandedSite: s, ingress: in})
+		for i := range s.Rules {
+			if r := &s.Rules[i]; restricts(r) {
+				in.guarded[[2]string{s.Name, r.Name}] = true
+			}
+		}
+	}
+	return in
+}
+
+func (in *source) key() object.Key { return in.name.Object(object.Ingress) }
+
+// namespaceOf returns the namespace for a reference, or nil if it is the default.
+func (in *source) namespaceOf(to key.Name) *gatewayv1.Namespace {
+	if to.Namespace == in.name.Namespace {
+		return nil
+	}
+	return new(gatewayv1.Namespace(to.Namespace))
+}
+
+func (in *source) serviceRef(from object.Kind, b expansion.Backend) gatewayv1.BackendObjectReference {
+	ref := gatewayv1.BackendObjectReference{Name: gatewayv1.ObjectName(b.Service.Name), Namespace: in.namespaceOf(b.Service), Port: &b.Port}
+	in.grantService(from, ref)
+	return ref
+}
+
+func (in *source) grantService(from object.Kind, ref gatewayv1.BackendObjectReference) {
+	in.grant(from, in.name.Namespace, key.Resolve(in.name.Namespace, ref.Namespace, ref.Name).Object(object.Service))
+}
+
+func (in *source) grant(from object.Kind, namespace string, to object.Key) {
+	if namespace != to.Namespace {
+		in.grants = appendNew(in.grants, grant{from, namespace, to})
+	}
+}
+
+// grantObjects returns a ReferenceGrant for each object that a source references in another namespace.
+func (m *migration) grantObjects(in *source) (list []object.Object) {
+	grants := map[object.Key]*gatewayv1.ReferenceGrant{}
+	for _, g := range in.grants {
+		if grants[g.to] == nil {
+			to := gatewayv1.ReferenceGrantTo{Kind: gatewayv1.Kind(g.to.Kind), Name: new(gatewayv1.ObjectName(g.to.Name))}
+			grants[g.to] = &gatewayv1.ReferenceGrant{Spec: gatewayv1.ReferenceGrantSpec{To: []gatewayv1.ReferenceGrantTo{to}}}
+			list = append(list, m.name(in, object.ReferenceGrant, key.Name{Namespace: g.to.Namespace, Name: in.name.Namespace + "." + in.name.Name}, grants[g.to]))
+		}
+		d, _ := routing.Describe(g.kind)
+		spec := &grants[g.to].Spec
+		spec.From = append(spec.From, gatewayv1.ReferenceGrantFrom{Group: gatewayv1.Group(d.Resource.Group), Kind: gatewayv1.Kind(g.kind), Namespace: gatewayv1.Namespace(g.namespace)})
+	}
+	return list
+}
+
+// numbered appends a number to a name from 2 on. It shortens a name that would be too long.
+func numbered(name string, n int) string {
+	suffix := ""
+	if n > 1 {
+		suffix = fmt.Sprintf("-%d", n)
+	}
+	return strings.TrimRight(name[:min(len(name), validation.DNS1123SubdomainMaxLength-len(suffix))], ".-") + suffix
+}
+
+// name gives an object its kind, and a name that no other object has or is meant to have.
+func (m *migration) name(in *source, kind object.Kind, wanted key.Name, o object.Object) object.Object {
+	k := wanted.Object(kind)
+	for n := 1; ; n++ {
+		k.Name = numbered(wanted.Name, n)
+		other := object.Key{Kind: object.Ingress, Namespace: k.Namespace, Name: k.Name}
+		if m.translation.Documents[k] == nil && !m.names[k] && (other == in.key() || m.translation.Documents[other] == nil) {
+			break
+		}
+	}
+	m.names[k] = true
+	o.SetAnnotations(map[string]string{Annotation: in.name.String()})
+	return identify(k, o)
+}
+
+// identify sets the kind and the name of an object.
+func identify(k object.Key, o object.Object) object.Object {
+	d, _ := routing.Describe(k.Kind)
+	o.GetObjectKind().SetGroupVersionKind(d.Resource.GroupVersion().WithKind(string(k.Kind)))
+	o.SetNamespace(k.Namespace)
+	o.SetName(k.Name)
+	return o
+}
+
+// convert sets the objects of an Ingress. Policies precede their routes, so that no route is served without them.
+// If an object would be rejected, the Ingress is converted again with all rules closed.
+func (m *migration) convert(in *source) error {
+	for {
+		routes := m.routes(in)
+		policies, listeners := m.policyObjects(in, routes), m.listenerObjects(in)
+		in.Objects = slices.Concat(m.grantObjects(in), policies, listeners)
+		for _, r := range routes {
+			in.Objects = append(in.Objects, r.object)
+		}
+		problem, err := m.config.problem(in.Objects)
+		switch {
+		case problem == "":
+			return err
+		case in.closed:
+			in.Objects = nil
+			in.note(Error, "", "nothing is printed, because it would be invalid; keep the Ingress: %s", problem)
+			return nil
+		}
+		in.note(Error, "", "all rules answer 503, because the result would be invalid: %s", problem)
+		for _, o := range in.Objects {
+			if kind := object.Kind(o.GetObjectKind().GroupVersionKind().Kind); kind != object.ListenerSet {
+				delete(m.names, object.Key{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()})
+			}
+		}
+		in.closed, in.grants = true, nil
+	}
+}
+
+// problem returns the first reason why an API server would reject one of the objects, or "".
+func (c *Config) problem(objects []object.Object) (string, error) {
+	text, err := marshal(objects)
+	if err != nil || len(objects) == 0 {
+		return "", err
+	}
+	documents, err := c.Load(text)
+	if err != nil {
+		return "", fmt.Errorf("validate the result: %w", err)
+	}
+	for _, d := range documents {
+		for _, p := range d.Problems {
+			if p.Rejected || p.Unknown || p.Empty {
+				return fmt.Sprintf("%s: %s: %s", d.Key, cmp.Or(p.Path, "spec"), p.Message), nil
+			}
+		}
+	}
+	return "", nil
+}
