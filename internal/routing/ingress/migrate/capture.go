@@ -265,6 +265,7 @@ func moveSlash(re *syntax.Regexp, group int) (moved, always bool) {
 	case first.Op != syntax.OpStar || first.Sub[0].Op != syntax.OpAnyCharNotNL:
 		return false, false
 	}
-	*re = syntax.Regexp{Op: syntax.OpConcat, Sub: []*syntax.Regexp{{Op: syntax.OpLiteral, Rune: []rune{'/'}}, new(*re)}}
+	inner := &syntax.Regexp{Op: syntax.OpCapture, Cap: re.Cap, Name: re.Name, Sub: slices.Clone(re.Sub)}
+	*re = syntax.Regexp{Op: syntax.OpConcat, Sub: []*syntax.Regexp{{Op: syntax.OpLiteral, Rune: []rune{'/'}}, inner}}
 	return true, always
 }

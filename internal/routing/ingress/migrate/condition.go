@@ -86,7 +86,7 @@ func (v *virtualHost) serving(r *rule, except string) (list []*rule, complete bo
 				return nil, false
 			}
 			o = o.clone()
-			o.Patterns = append(o.Patterns, expansion.Pattern{Regex: except})
+			o.Patterns, o.guarded = append(o.Patterns, expansion.Pattern{Regex: except}), true // it keeps requests from r
 		}
 		if list = append(list, o); len(all) == 1 && len(o.Headers) == 0 {
 			served = append(served, all[0])
@@ -152,11 +152,13 @@ func (v *virtualHost) buildMatches(r *rule) {
 	path, exact := v.singlePath(r)
 	if !exact {
 		v.giveUp(r, "an HTTPRoute cannot compare a path with both %s and %s", expression(r.Path), r.Patterns[0].Regex)
+		r.Path, r.Patterns = path, nil
 	}
 	isMethod := func(h route.HeaderMatch) bool { return h.Name == route.Method }
 	headers, exact := v.distinct(slices.DeleteFunc(slices.Clone(r.Headers), isMethod))
 	if !exact {
 		v.giveUp(r, "an HTTPRoute cannot have two conditions on one header")
+		r.Headers = nil
 	}
 	m := newMatch(path, r.guarded)
 	if m.headers = headers; !slices.ContainsFunc(r.Headers, isMethod) {
@@ -169,7 +171,7 @@ func (v *virtualHost) buildMatches(r *rule) {
 	if others := slices.DeleteFunc(slices.Clone(otherMethods), fails); len(others) > 0 {
 		if restricts(&r.Rule) {
 			v.giveUp(r, "an HTTPRoute cannot match the method %s", others[0])
-			r.matches = []match{m}
+			r.Headers, r.matches = headers, []match{m}
 			return
 		}
 		r.site.ingress.note(Warning, r.field(), "an HTTPRoute cannot match the method %s, so those requests go to the next rule", strings.Join(others, ", "))

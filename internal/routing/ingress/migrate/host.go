@@ -141,6 +141,7 @@ func (v *virtualHost) convert() {
 	v.each(v.convertLocation)
 	v.fold()
 	v.each(v.buildMatches)
+	v.each(v.prune)
 	v.each(v.coverSpellings)
 	v.order()
 	for _, r := range v.rules {

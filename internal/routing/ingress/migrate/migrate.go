@@ -113,6 +113,9 @@ func (m *migration) run(class *class, documents []analyze.Document) (Result, err
 	if len(m.sources)+len(skipped) == 0 && class.settings == nil {
 		return nil, errors.New("found no Ingress to convert, and no ConfigMap of ingress-nginx")
 	}
+	if err := m.checkListenerSets(); err != nil {
+		return nil, err
+	}
 	if err := m.inspectRemaining(documents); err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func (v *virtualHost) keepAhead(r *rule, index int, later *rule) {
 			continue
 		}
 		shared := v.shared(m, o)
-		if !shared.exists || slices.ContainsFunc(r.matches, func(own match) bool { return precedes(r, own, later, o) && v.takesShared(own, m, o) }) {
+		if !shared.exists || !r.stays() && slices.ContainsFunc(r.matches, func(own match) bool { return precedes(r, own, later, o) && v.takesShared(own, m, o) }) {
 			continue
 		}
 		if r.stays() || !v.raise(r, index, later, o) {
@@ -78,7 +78,9 @@ func (v *virtualHost) raise(r *rule, index int, later *rule, o match) bool {
 func (v *virtualHost) reportOrder(r, later *rule, path string) {
 	path = cmp.Or(path, "some paths")
 	fix := "an HTTPRoute cannot express their order"
-	switch {
+	switch own, theirs := later.Redirect, r.place.Redirect; {
+	case own != nil && theirs != nil && own.Scheme == "https" && theirs.Scheme == "https" && own.Host == theirs.Host && own.Path.Value == theirs.Path.Value:
+		return // both redirect to HTTPS
 	case r.stays():
 		fix = "move or change " + r.origin.String() + " at the same time"
 	case later.stays():

@@ -22,6 +22,9 @@ func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
 	if spec.External != nil && spec.External.BackendRef.Name != "" {
 		r.relocate(&spec.External.BackendRef)
 	}
+	if r.Options.StatusOnly && spec.External != nil {
+		r.site.ingress.note(Warning, r.Fields["external"], "a client that the authorization service denies gets that service's response, and not just its status")
+	}
 	if r.Options.UserPerEntry && spec.Basic != nil {
 		r.site.ingress.note(Error, r.Fields["basic"], "an AuthPolicy reads its users from the entry %s in the htpasswd format; add it to Secret %s, or requests get 500",
 			configv1.BasicAuthKey, spec.Basic.SecretRef.Name)

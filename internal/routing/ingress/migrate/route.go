@@ -24,6 +24,7 @@ const (
 	maxRules        = 16
 	maxRouteMatches = 128
 	maxHostnames    = 16
+	maxParents      = 32
 	maxWeight       = 1_000_000
 )
 
@@ -101,6 +102,9 @@ func (m *migration) check(r *rule) error {
 		if err := m.checkPort(b); err != nil {
 			return err
 		}
+		if b.Field == "" && m.translation.Stubs[b.Service.Object(object.Service)] {
+			r.site.ingress.note(Warning, "", "Service %s is not in the input; check that %d is the right port", b.Service, b.Port)
+		}
 	}
 	if deref(r.Auth).Basic != nil && r.Owner.Namespace != r.origin.Namespace {
 		return fmt.Errorf("an AuthPolicy cannot use the passwords of Ingress %s in another namespace", r.Owner)
@@ -129,8 +133,8 @@ func (m *migration) servicePort(b expansion.Backend) (corev1.Service, corev1.Ser
 
 // checkPort returns an error unless the input shows the number of a backend's port.
 func (m *migration) checkPort(b expansion.Backend) error {
-	if b.Port == 0 || m.translation.IsAssumedPort(b.Service, b.Port) {
-		return fmt.Errorf("a route needs the number of the port, but the input has no Service %s with %s", b.Service, cmp.Or(b.PortName, "a port"))
+	if b.Port == 0 || b.PortName != "" && m.translation.Stubs[b.Service.Object(object.Service)] {
+		return fmt.Errorf("a route needs the number of the port, but the input has no Service %s with %s", b.Service, strings.TrimSuffix("the port "+b.PortName, " "))
 	}
 	return nil
 }
@@ -207,7 +211,9 @@ func (m *migration) groups(in *source) (merged []*routeGroup) {
 		}); i >= 0 {
 			merged[i].hosts = append(merged[i].hosts, next.hosts...)
 		} else {
-			merged = append(merged, next)
+			for parents := range slices.Chunk(next.parents, maxParents) {
+				merged = append(merged, &routeGroup{next.hosts, parents, next.plain, next.rules})
+			}
 		}
 	}
 	return merged
@@ -243,7 +249,9 @@ func (m *migration) routes(in *source) (list []printedRoute) {
 		parts := split(g.rules)
 		for i, rules := range parts {
 			name := in.name
-			if g.plain && slices.ContainsFunc(groups, func(o *routeGroup) bool { return !o.plain }) {
+			if *rules[0].Name == expansion.AliasRule {
+				name.Name += "-" + expansion.AliasRule
+			} else if g.plain && slices.ContainsFunc(groups, func(o *routeGroup) bool { return !o.plain }) {
 				name.Name += "-http"
 			}
 			if len(parts) > 1 {

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +18,8 @@ import (
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
 )
+
+const tlsRouteKind object.Kind = "TLSRoute"
 
 // maxListeners is the number of listeners that a ListenerSet can have.
 const maxListeners = 64
@@ -46,6 +49,20 @@ func (m *migration) planListeners() {
 			m.shareListener(l)
 		}
 	}
+}
+
+// checkListenerSets returns an error for a ListenerSet of an assumed Gateway. Whether that Gateway accepts it decides
+// the parent of the routes.
+func (m *migration) checkListenerSets() error {
+	for _, k := range key.Sorted(m.objects, object.Key.Compare) {
+		if set, is := m.objects[k].(*gatewayv1.ListenerSet); is {
+			gw := key.Resolve(k.Namespace, set.Spec.ParentRef.Namespace, set.Spec.ParentRef.Name)
+			if m.gateways[gw] != nil && m.translation.Stubs[gw.Object(object.Gateway)] {
+				return fmt.Errorf("%s belongs to Gateway %s; add that Gateway to the input", k, gw)
+			}
+		}
+	}
+	return nil
 }
 
 // newListener returns the listener that a site needs, or nil.
@@ -174,10 +191,12 @@ func (m *migration) shareListener(l *listener) {
 		if m.listenerFor(key.Host{Table: at.Table, Host: name}) != l || l.secret == "" {
 			continue
 		}
+		final := false // a converted rule takes all requests, whatever the number of labels in their host
 		for _, e := range m.view.Lookup(at.Table, name).Entries {
 			own, moves := hostname.Covers(at.Host, e.Host.Name), m.selected[e.Origin]
+			final = final || own && moves != nil && expression(e.Path) == anyPath && slices.Equal(e.Headers, expansion.OneLabel(e.Host.Name))
 			switch {
-			case e.Origin.Kind == "":
+			case e.Origin.Kind == "" || final && !own:
 				continue
 			case e.Origin.Kind != object.Ingress:
 				in.note(Error, "spec.tls", "ListenerSet %s takes the TLS connections of host %s from %s; add it to the parentRefs of that route", l.set.Name, name, e.Origin)
@@ -273,9 +292,9 @@ func (m *migration) tlsRoute(l *listener) []object.Object {
 	o := &gatewayv1.TLSRoute{Spec: gatewayv1.TLSRouteSpec{
 		CommonRouteSpec: gatewayv1.CommonRouteSpec{ParentRefs: []gatewayv1.ParentReference{l.parentRef(s)}},
 		Hostnames:       []gatewayv1.Hostname{gatewayv1.Hostname(s.VirtualHost.Host)},
-		Rules:           []gatewayv1.TLSRouteRule{{BackendRefs: []gatewayv1.BackendRef{{BackendObjectReference: s.ingress.serviceRef(object.TLSRoute, s.TLS.Passthrough)}}}},
+		Rules:           []gatewayv1.TLSRouteRule{{BackendRefs: []gatewayv1.BackendRef{{BackendObjectReference: s.ingress.serviceRef(tlsRouteKind, s.TLS.Passthrough)}}}},
 	}}
-	return []object.Object{m.name(s.ingress, object.TLSRoute, s.ingress.name, o)}
+	return []object.Object{m.name(s.ingress, tlsRouteKind, s.ingress.name, o)}
 }
 
 // verifyClients records the client certificate settings of a site. Its rules read headers that any client can send

@@ -1,0 +1,39 @@
+package migrate
+
+import (
+	"regexp"
+	"testing"
+)
+
+// The search must agree with package regexp on all short paths, and its examples must be real.
+func TestLanguagesAgreeWithRegexp(t *testing.T) {
+	expressions := []string{`/.*`, `/a`, `/a(?:/.*)?`, `(?i)/a(/|$)(.*).*`, `/[^/]+`, `.*?b$.*`, `/(?:a|b)*`, `/a\b.*`, `/é.*`, `/A?b{2,}`, `/ab.*`}
+	paths := []string{"/"}
+	for i := 0; len(paths[i]) < 4; i++ {
+		for _, c := range "abA/é" {
+			paths = append(paths, paths[i]+string(c))
+		}
+	}
+	l := newLanguages()
+	for _, a := range expressions {
+		for _, b := range expressions {
+			x, y := regexp.MustCompile("^(?:"+a+")$"), regexp.MustCompile("^(?:"+b+")$")
+			both, first := l.path([]string{a, b}, nil), l.path([]string{a}, []string{b})
+			if both.exists && (!x.MatchString(both.text) || !y.MatchString(both.text)) || first.exists && (!x.MatchString(first.text) || y.MatchString(first.text)) {
+				t.Errorf("%s and %s: wrong examples %+v and %+v", a, b, both, first)
+			}
+			for _, p := range paths {
+				if in := x.MatchString(p); l.matches(a, p) != in || in && (y.MatchString(p) && !both.exists || !y.MatchString(p) && !first.exists) {
+					t.Errorf("%s and %s: %q is missed", a, b, p)
+				}
+			}
+		}
+	}
+}
+
+func TestUndecidedExpressionsOverlapAndAreNotNested(t *testing.T) {
+	l := newLanguages()
+	if !l.overlap("/a(", "/a") || l.within("/a", "/a(") || l.within("/[ab]*a[ab]{16}", "/[ab]*a[ab]{16}|/x") {
+		t.Error("an invalid expression or an abandoned search has decided a question")
+	}
+}
