@@ -31,6 +31,7 @@ type outcome struct {
 	actions string // the statuses, locations, backends and paths, with their shares
 	checks  string
 	reaches bool // a backend gets the request if it passes the checks
+	guard   bool // the path is another spelling of a restricted one
 }
 
 // evaluate sends requests through the Envoy routes of a Gateway.
@@ -72,7 +73,7 @@ func respond(t *testing.T, v routing.View, gw translate.GatewayView, l *translat
 		if must.NoError(t, err); len(actions) == 0 {
 			continue
 		}
-		var out outcome
+		out := outcome{guard: e.NotFound}
 		for _, a := range actions {
 			if location := explicitLocation(e.Response, received.Request); location != "" && a.Location != "" {
 				a.Location = location
@@ -184,7 +185,7 @@ func generate(documents []analyze.Document) (list []simulate.Request) {
 
 // explained reports whether the general notes cover a difference.
 func explained(r simulate.Request, before, after outcome) bool {
-	if strings.Contains(r.Path, "//") || strings.Contains(r.Path, "%2F") {
+	if before.guard || after.guard || strings.Contains(r.Path, "//") || strings.Contains(r.Path, "%2F") {
 		return !widens(before, after)
 	}
 	return strings.HasSuffix(r.Path, "/") && strings.Contains(before.actions, " 308 ") && strings.Replace(after.actions, "/ ", " ", 1) == before.actions
@@ -288,7 +289,9 @@ func TestRoutesServeRequestsLikeTheirIngresses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			x := newComparison(t, config(t), load(t, fixture(t, name), 1000))
 			if name == "rewrites" { // the note for the leading slash covers these
-				x.skip(func(r simulate.Request) bool { return r.Authority == "strip.example.com" && regexp.MustCompile(`(?i)^/any($|[^/])`).MatchString(r.Path) })
+				x.skip(func(r simulate.Request) bool {
+					return r.Authority == "strip.example.com" && regexp.MustCompile(`(?i)^/any($|[^/])`).MatchString(r.Path)
+				})
 			}
 			result, documents := x.move(t, x.documents, nil, 3000)
 			if announces(result) != (name == "errors") {

@@ -18,6 +18,8 @@ type match struct {
 	method  string
 	headers []route.HeaderMatch
 	fixed   *httprule.Rank // set for a route that stays
+	// guardOnly means that another match takes its requests. It stays, because only a literal path gets a guard.
+	guardOnly bool
 }
 
 // rank returns the rank that package httproute gives the match.

@@ -134,12 +134,22 @@ spec:
 		"a rule that would overtake a restricted Ingress is closed": {
 			input:  oneIngress("web", map[string]string{"rewrite-target": "/$1"}, "/(.*)") + oneIngress("admin", allow, "/admin/users"),
 			change: func(c *Config) { c.Ingresses = only("web") },
-			want:   []string{"would take restricted requests from Ingress/shop/admin", "ends the matching by regular expressions for Ingress/shop/admin", closed},
+			want:   []string{"would take restricted requests from Ingress/shop/admin", "changes which requests meet the restrictions of Ingress/shop/admin", closed},
 		},
 		"deleting a server-snippet exposes the Ingresses that stay": {
 			input:  oneIngress("web", map[string]string{"server-snippet": "allow 10.0.0.0/8; deny all;"}, "/") + oneIngress("app", nil, "/app"),
 			change: func(c *Config) { c.Ingresses = only("web") },
 			want:   []string{"error: Ingress/shop/web: deleting the Ingress removes restrictions from Ingress/shop/app"},
+		},
+		"deleting a rewrite ends the regular expressions of the others": {
+			input:  oneIngress("web", map[string]string{"rewrite-target": "/"}, "/web") + oneIngress("app", nil, "/app"),
+			change: func(c *Config) { c.Ingresses = only("web") },
+			want:   []string{"warning: Ingress/shop/web: deleting the Ingress ends the matching by regular expressions for Ingress/shop/app"},
+		},
+		"deleting app-root changes the default rule of another": {
+			input:  oneIngress("app", map[string]string{"app-root": "/app"}, "/app") + oneIngress("web", nil, "/web"),
+			change: func(c *Config) { c.Ingresses = only("app") },
+			want:   []string{"deleting the Ingress changes the rules of Ingress/shop/web"},
 		},
 		"client certificates keep a host closed": {input: clients, want: []string{closed, "mode: Required", "kind: ReferenceGrant"}},
 		"merged parameters open the host": {
@@ -202,7 +212,7 @@ kind: ListenerSet
 metadata: {name: other, namespace: shop}
 spec: {parentRef: {name: aether-ingress, namespace: aether-system}, listeners: [{name: http, port: 8080, protocol: HTTP}]}
 `, func(*Config) {}},
-		"omit --gateway":              {fixture(t, "standard"), func(c *Config) { c.Gateway = key.Name{Namespace: "a", Name: "b"} }},
+		"omit --gateway": {fixture(t, "standard"), func(c *Config) { c.Gateway = key.Name{Namespace: "a", Name: "b"} }},
 	} {
 		own := config(t)
 		c.change(&own)
@@ -259,7 +269,9 @@ func TestNotesStayComments(t *testing.T) {
 func TestInvalidIngressIsAnError(t *testing.T) {
 	c := config(t)
 	result := must.Get(Run(c, must.Get(c.Load([]byte(strings.Replace(oneIngress("web", nil, "/"), "ImplementationSpecific", "Glob", 1))))(t)))(t)
-	i := slices.IndexFunc(result, func(s Section) bool { return s.Subject == (object.Key{Kind: object.Ingress, Namespace: "shop", Name: "web"}).String() })
+	i := slices.IndexFunc(result, func(s Section) bool {
+		return s.Subject == (object.Key{Kind: object.Ingress, Namespace: "shop", Name: "web"}).String()
+	})
 	if i < 0 || result.Errors() == 0 || len(result[i].Objects) > 0 {
 		t.Errorf("got %+v, want an error for the Ingress", result)
 	}

@@ -36,7 +36,7 @@ func precedes(r *rule, m match, later *rule, o match) bool {
 func (v *virtualHost) keepAhead(r *rule, index int, later *rule) {
 	for _, o := range later.matches {
 		m := r.matches[index]
-		if precedes(r, m, later, o) {
+		if m.guardOnly || o.guardOnly || precedes(r, m, later, o) {
 			continue
 		}
 		shared := v.shared(m, o)
@@ -69,6 +69,10 @@ func (v *virtualHost) raise(r *rule, index int, later *rule, o match) bool {
 	}
 	if m = m.asRegex(length); !precedes(r, m, later, o) || len(m.path.Value) > maxLength || r.matches[index].path.Kind == route.PathExact {
 		return false
+	}
+	if literal := r.matches[index]; literal.path.Kind != route.PathRegex && restricts(&r.Rule) && len(r.matches) < maxMatches {
+		literal.guardOnly = true
+		r.matches = append(r.matches, literal)
 	}
 	r.matches[index] = m
 	return true

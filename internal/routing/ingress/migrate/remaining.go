@@ -7,6 +7,7 @@ import (
 
 	networkingv1 "k8s.io/api/networking/v1"
 
+	envoyroute "aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
@@ -58,9 +59,22 @@ func (m *migration) compare(k object.Key, before, after route.Expansion) {
 	}
 }
 
+// pathsOf returns the distinct paths of the rules that are not for unmatched requests.
+func pathsOf(rules []expansion.Rule) (list []envoyroute.PathMatch) {
+	for _, r := range rules {
+		if r.Name != expansion.DefaultRule && !slices.Contains(list, r.Path) {
+			list = append(list, r.Path)
+		}
+	}
+	return list
+}
+
 // difference describes the most important change between the rules of a host, or returns "".
 func difference(before, after []expansion.Rule) (severity Severity, change string) {
 	severity = Warning
+	if slices.ContainsFunc(before, func(r expansion.Rule) bool { return restricts(&r) }) && !slices.Equal(pathsOf(before), pathsOf(after)) {
+		return Error, "changes which requests meet the restrictions of"
+	}
 	for i := range before {
 		was := &before[i]
 		has := func(same func(r *expansion.Rule) bool) bool {
@@ -69,8 +83,10 @@ func difference(before, after []expansion.Rule) (severity Severity, change strin
 			})
 		}
 		switch {
-		case was.Name == expansion.DefaultRule || was.Direct != nil && was.Direct.Status == 503:
-		case restricts(was) && !has(func(r *expansion.Rule) bool { return reflect.DeepEqual(r.Auth, was.Auth) && reflect.DeepEqual(r.Direct, was.Direct) }):
+		case was.Direct != nil && was.Direct.Status == 503:
+		case restricts(was) && !has(func(r *expansion.Rule) bool {
+			return reflect.DeepEqual(r.Auth, was.Auth) && reflect.DeepEqual(r.Direct, was.Direct)
+		}):
 			return Error, "removes restrictions from"
 		case has(func(r *expansion.Rule) bool {
 			return r.Path == was.Path && reflect.DeepEqual(r.Filters, was.Filters) && slices.Equal(r.Backends, was.Backends)

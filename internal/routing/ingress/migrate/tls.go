@@ -307,8 +307,12 @@ func (m *migration) verifyClients(s *site) {
 	mode := configv1.ClientCertificateRequired
 	for _, h := range c.Headers {
 		in.needs.headers = appendNew(in.needs.headers, configv1.ClientCertificateHeader{Name: configv1.ClientHeaderName(h.Name), From: configv1.ClientCertificateDetail(h.Detail)})
-		needsCertificate := func(own route.HeaderMatch) bool { return own.Name == h.Name && !m.languages.matches(values(own), "NONE") }
-		if h.Detail == "Result" && slices.ContainsFunc(s.Rules, func(r expansion.Rule) bool { return len(r.Backends) > 0 && !slices.ContainsFunc(r.Headers, needsCertificate) }) {
+		needsCertificate := func(own route.HeaderMatch) bool {
+			return own.Name == h.Name && !m.languages.matches(values(own), "NONE")
+		}
+		if h.Detail == "Result" && slices.ContainsFunc(s.Rules, func(r expansion.Rule) bool {
+			return len(r.Backends) > 0 && !slices.ContainsFunc(r.Headers, needsCertificate)
+		}) {
 			mode = configv1.ClientCertificateOptional
 		}
 	}

@@ -48,9 +48,6 @@ spec:
   - name: web
     namespace: edge
     sectionName: https
-  - kind: ListenerSet
-    name: tenants
-    sectionName: wildcard.example.org
   rules:
   - backendRefs:
     - name: api
