@@ -13,12 +13,8 @@ import (
 	"aether.io/aether/test/cluster/build"
 )
 
-const (
-	// additionTime ends a series of new hosts early, because a server may need many seconds for each.
-	additionTime = 45 * time.Second
-	// heldConnections is the number of connections of each kind that stay open while certificates are added.
-	heldConnections = 30
-)
+// heldConnections is the number of connections of each kind that stay open while certificates are added.
+const heldConnections = 30
 
 // ingressSide is one way to serve the hosts, with its results.
 type ingressSide struct {
@@ -87,7 +83,7 @@ func ingressCost(ctx context.Context, o options) error {
 		return err
 	}
 	defer ingresses.Close()
-	if err := addHosts(ctx, hosts, o.edits, routes, ingresses); err != nil {
+	if err := addHosts(ctx, o, hosts, routes, ingresses); err != nil {
 		return err
 	}
 
@@ -96,7 +92,7 @@ func ingressCost(ctx context.Context, o options) error {
 	traefik, traefikErr := startSide("Traefik", func() (*ingress.Server, error) { return ingress.StartTraefik(ctx, program, hosts) })
 	if traefikErr == nil {
 		defer traefik.Close()
-		if traefikErr = addHosts(ctx, hosts, o.edits, traefik); traefikErr == nil {
+		if traefikErr = addHosts(ctx, o, hosts, traefik); traefikErr == nil {
 			sides = []*ingressSide{traefik, routes, ingresses}
 		}
 	}
@@ -114,8 +110,8 @@ func ingressCost(ctx context.Context, o options) error {
 }
 
 // addHosts times new hosts without and then with a certificate. It counts the connections that the certificates close.
-func addHosts(ctx context.Context, hosts *ingress.Hosts, n int, sides ...*ingressSide) error {
-	if err := addSeries(ctx, hosts, n, false, sides, nil); err != nil {
+func addHosts(ctx context.Context, o options, hosts *ingress.Hosts, sides ...*ingressSide) error {
+	if err := addSeries(ctx, o, hosts, false, sides, nil); err != nil {
 		return err
 	}
 	var held []*ingress.Connections
@@ -127,7 +123,7 @@ func addHosts(ctx context.Context, hosts *ingress.Hosts, n int, sides ...*ingres
 		defer connections.Close() //nolint:gocritic // all stay open until the function returns
 		held = append(held, connections)
 	}
-	if err := addSeries(ctx, hosts, n, true, sides, held); err != nil {
+	if err := addSeries(ctx, o, hosts, true, sides, held); err != nil {
 		return err
 	}
 	for i, s := range sides {
@@ -140,9 +136,10 @@ func addHosts(ctx context.Context, hosts *ingress.Hosts, n int, sides ...*ingres
 	return nil
 }
 
-// addSeries adds up to n hosts to every side, in the order AB, BA, AB and so on. It uses the held connections after each host.
-func addSeries(ctx context.Context, hosts *ingress.Hosts, n int, ownCertificate bool, sides []*ingressSide, held []*ingress.Connections) error {
-	for i, began := 0, time.Now(); i < n && time.Since(began) < additionTime; i++ {
+// addSeries adds hosts to every side, in the order AB, BA, AB and so on. It ends early after o.adding, because a side may need
+// many seconds for each host. It uses the held connections after each addition.
+func addSeries(ctx context.Context, o options, hosts *ingress.Hosts, ownCertificate bool, sides []*ingressSide, held []*ingress.Connections) error {
+	for i, began := 0, time.Now(); i < o.edits && time.Since(began) < o.adding; i++ {
 		host, err := hosts.Next(ownCertificate)
 		if err != nil {
 			return err
@@ -154,10 +151,10 @@ func addSeries(ctx context.Context, hosts *ingress.Hosts, n int, ownCertificate 
 				return fmt.Errorf("%s: %w\n%s", s.name, err, s.Logs())
 			}
 			s.live[ownCertificate] = append(s.live[ownCertificate], took)
-		}
-		for j, connections := range held {
-			if err := connections.Use(); err != nil {
-				return fmt.Errorf("%s: %w", sides[j].name, err)
+			for j, connections := range held {
+				if err := connections.Use(); err != nil {
+					return fmt.Errorf("%s: %w", sides[j].name, err)
+				}
 			}
 		}
 	}

@@ -32,7 +32,7 @@ type options struct {
 	aetherctl, envoy, nginx, cluster, only, baseline, plots string
 	edits, writers, routes, largest, rounds, proxies        int
 	ingresses                                               int
-	outage, resting                                         time.Duration
+	outage, resting, adding                                 time.Duration
 	gatewayPolicy, exact                                    bool
 }
 
@@ -78,6 +78,7 @@ func main() {
 	flag.IntVar(&o.proxies, "proxies", 2000, "fleet: number of simulated proxies")
 	flag.DurationVar(&o.outage, "outage", 5*time.Second, "fleet: time between killing and restarting the controller")
 	flag.DurationVar(&o.resting, "resting", time.Minute, "rest: duration of the measurement with changes; the idle one takes half as long")
+	flag.DurationVar(&o.adding, "adding", 45*time.Second, "ingress: time after which a series of new hosts ends before -edits")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := runAll(ctx, o)
@@ -95,8 +96,8 @@ func runAll(ctx context.Context, o options) error {
 	if min(o.largest, o.ingresses) < 10 {
 		return errors.New("-largest and -ingresses must be at least 10")
 	}
-	if o.resting < time.Second {
-		return errors.New("-resting must be at least 1s")
+	if min(o.resting, o.adding) < time.Second {
+		return errors.New("-resting and -adding must be at least 1s")
 	}
 	all := "standalone,collector,proxy,tls,routes,edits,ingress,memory,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {

@@ -29,7 +29,8 @@ type Server struct {
 	rig     *rig.Rig
 	dir     string
 	objects func(Host) []rig.Object // the host's objects, except its Secret
-	pause   time.Duration           // time after a change in which the server would delay another
+	// settle waits until earlier changes no longer delay a new one.
+	settle func(context.Context) error
 }
 
 // StartIngresses serves the hosts as Ingresses on Aether, with the dialect IngressNginx. It sets c.Dir.
@@ -46,7 +47,7 @@ func StartHTTPRoutes(ctx context.Context, c rig.Config, hosts *Hosts) (*Server, 
 
 // StartTraefik serves the hosts as Ingresses with Traefik's ingress-nginx provider.
 func StartTraefik(ctx context.Context, program string, hosts *Hosts) (*Server, error) {
-	s := &Server{objects: asIngress, pause: traefikThrottle}
+	s := &Server{objects: asIngress, settle: func(ctx context.Context) error { return run.Sleep(ctx, traefikThrottle) }}
 	return s, s.start(ctx, rig.Config{}, hosts, func() error {
 		port, err := freeport.Range(2)
 		if err != nil {
@@ -71,6 +72,7 @@ func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, cl
 	}
 	c.EnvoyFlags = []string{"--drain-strategy", "immediate", "--drain-time-s", fmt.Sprint(drainTime.Seconds())}
 	return s.start(ctx, c, hosts, func() error {
+		s.settle = s.rig.StatusesWritten
 		if err := s.create(ctx, append(class, secret(rig.Namespace, defaultCertificate, pair), gateway())); err != nil {
 			return err
 		}
@@ -157,10 +159,10 @@ func (s *Server) Logs() string { return s.rig.Logs() }
 // PIDs returns the process IDs of the proxy and its controller, by the programs' names.
 func (s *Server) PIDs() map[string]int { return s.rig.PIDs() }
 
-// AwaitIdle waits until the programs together have used less than a tenth of a core for 100 ms.
+// AwaitIdle waits until the server has settled, and its programs together have used less than a tenth of a core for 100 ms.
 func (s *Server) AwaitIdle(ctx context.Context) error {
 	const window = 100 * time.Millisecond
-	if err := run.Sleep(ctx, s.pause); err != nil {
+	if err := s.settle(ctx); err != nil {
 		return err
 	}
 	before, err := s.cpu()

@@ -231,9 +231,18 @@ func (r *Rig) Settled(ctx context.Context, gateway string, routes int) error {
 		if r.API.Get(ctx, Namespace, gateway, &gw) != nil || len(gw.Status.Listeners) == 0 || int(gw.Status.Listeners[0].AttachedRoutes) != routes {
 			return false
 		}
-		pending, err := r.metric(ctx, "aether_status_pending")
-		return err == nil && pending == 0
+		return r.noStatusPending(ctx)
 	})
+}
+
+// StatusesWritten waits until the controller has no pending status writes.
+func (r *Rig) StatusesWritten(ctx context.Context) error {
+	return await(ctx, "the controller's status writes", r.noStatusPending)
+}
+
+func (r *Rig) noStatusPending(ctx context.Context) bool {
+	pending, err := r.metric(ctx, "aether_status_pending")
+	return err == nil && pending == 0
 }
 
 // reachInternal assigns an address to the Gateway's Service, since there is no load balancer
