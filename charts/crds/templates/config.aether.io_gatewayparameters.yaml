@@ -102,7 +102,7 @@ spec:
                   allowUnverifiedTLS:
                     description: |-
                       Whether a TrafficPolicy may use TLS to backends without verifying their certificates. If the GatewayClass's
-                      parameters set false, a Gateway cannot override it. Default false.
+                      parameters set false, a Gateway cannot override it. Default false, but true for the annotations of Ingresses.
                     type: boolean
                   connectTimeoutMilliseconds:
                     description: |-
