@@ -51,7 +51,7 @@ var (
 	plainPath = regexp.MustCompile(`^/[-A-Za-z0-9/._~!$&'()*+,;=:@]*$`)
 	oddPath   = regexp.MustCompile(`//|/\.\.?(?:/|$)`)
 	// unspelled matches the expressions that have a character which requests must escape.
-	unspelled = regexp.MustCompile(`[^!-~]|%|\\\?`)
+	unspelled = regexp.MustCompile(`[^[:graph:]]|%|\\\?`)
 )
 
 // newMatch returns the match for a path. With anySpelling, a regular expression covers all spellings.

@@ -15,7 +15,7 @@ const maxMatches = 64
 // can affect only earlier rules, so the last rule comes first.
 func (v *virtualHost) order() {
 	for i, r := range slices.Backward(v.rules) {
-		for j := 0; j < len(r.matches); j++ { // it visits the matches that are added
+		for j := 0; j < len(r.matches); j++ { //nolint:intrange // it also visits the matches that it adds
 			for _, later := range v.rules[i+1:] {
 				if (!r.stays() || !later.stays()) && r.hostname(v.name) == later.hostname(v.name) {
 					v.keepAhead(r, j, later)

@@ -338,7 +338,7 @@ func (r *configReader) connections() {
 // kibibytes reads a size, or a number of buffers and their size.
 func (r *configReader) kibibytes(name string) uint64 {
 	total := uint64(1)
-	for _, text := range strings.Fields(r.text(name)) {
+	for text := range strings.FieldsSeq(r.text(name)) {
 		factor, err := parseSize(text)
 		if err != nil {
 			r.differs(name, "%v, so the default applies", err)
