@@ -72,7 +72,7 @@ func (l Listener) variants() []chainVariant {
 	for _, c := range l.Chains {
 		list = append(list, chainVariant{Chain: c})
 		for _, g := range c.Groups {
-			v := chainVariant{c, "|" + strings.Join(g.Secrets, ",")}
+			v := chainVariant{c, "|" + strings.Join(g.Secrets, ","), g.Own}
 			v.SNI, v.Secrets = g.SNI, g.Secrets
 			if g.Clients != (ClientCertificates{}) {
 				v.Clients, v.suffix = g.Clients, "|clients|"+g.SNI[0]
@@ -90,6 +90,7 @@ func (l Listener) variants() []chainVariant {
 type chainVariant struct {
 	Chain
 	suffix string // appended to the chain's name
+	own    bool   // see [CertificateGroup.Own]
 }
 
 const (
@@ -290,7 +291,9 @@ func (c Chain) connectionManager(peers peerGroup) hcm.Config {
 // encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
 // inspector, so a plaintext chain can match on the transport protocol.
 func (c chainVariant) encode(inspected bool, peers peerGroup) (*listenerv3.FilterChain, error) {
-	http, err := c.connectionManager(peers).Filter()
+	manager := c.connectionManager(peers)
+	manager.OneOfMany = c.own
+	http, err := manager.Filter()
 	if err != nil {
 		return nil, err
 	}

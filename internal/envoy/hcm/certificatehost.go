@@ -101,7 +101,7 @@ func (c Certificates) hostGuard(p *wire.Packer) wire.Message {
 			refused = append(refused, pseudoHeader(p, "authority", &matchv3.StringMatcher{MatchPattern: name, IgnoreCase: true}))
 		}
 	}
-	script := &luav3.Lua{DefaultSourceCode: wire.Text("local hosts = {" + table + "}\n" + hostScript)}
+	script := &luav3.Lua{DefaultSourceCode: wire.Text("local hosts = {" + table + "}\n" + hostScript), SharedVmId: hostFilter}
 	switch { // most requests skip the script
 	case c.Host != "":
 		own := pseudoHeader(p, "authority", &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: c.Host}})

@@ -46,6 +46,7 @@ const (
 type Config struct {
 	Table       string // required; letters, digits and "-._/"
 	PerHost     bool   // use one scope per host, with <table>|*others as fallback; otherwise all hosts are in <table>|*
+	OneOfMany   bool   // the table has a chain for each host, so they share the interpreters of their scripts
 	AccessLog   string // path of the JSON Lines access log; empty disables the file logger
 	Collector   bool   // export access logs and traces to wire.CollectorCluster
 	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
@@ -148,7 +149,11 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 		use(hostFilter, hosts)
 	}
 	if c.PerHost {
-		use(FallbackFilter, &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)})
+		script := &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)}
+		if c.OneOfMany {
+			script.SharedVmId = FallbackFilter
+		}
+		use(FallbackFilter, script)
 	}
 	use(trailerFilter, c.trailers())
 	if c.Collector {
