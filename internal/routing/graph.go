@@ -45,6 +45,8 @@ type Config struct {
 	// Offline means that the objects come from files and that no proxy receives the resources. With
 	// GatewayServices, it selects [backend.GuardManifests].
 	Offline bool
+	// WithoutPods means that the objects include no Pods, so the endpoints of a meshed namespace do not wait for theirs.
+	WithoutPods bool
 	// Standalone means that the shared proxies serve every Gateway, without Services. The caller persists
 	// the parameters from each [Delta] and passes them back as [infra.LastGoodKind] objects. It cannot be
 	// combined with GatewayServices.
@@ -178,6 +180,7 @@ func New(c Config) (*Graph, error) {
 			GatewayServices:    c.GatewayServices,
 			Standalone:         c.Standalone,
 			Guard:              c.guard(),
+			WithoutPods:        c.WithoutPods,
 			System:             c.System,
 			Collector:          c.Collector,
 			SharedMemory:       c.SharedMemory,

@@ -40,7 +40,7 @@ func (a *analysis) runGraph() error {
 	graph, err := routing.New(routing.Config{
 		ControllerName: a.c.ControllerName, ReleaseNamespace: a.c.ReleaseNamespace, Address: "0.0.0.0",
 		PublishAddresses: append([]string{stubAddress}, asked...), PortOffset: a.c.PortOffset,
-		GatewayServices: !a.c.Standalone, Standalone: a.c.Standalone, Offline: !a.c.Live, TrustFile: systemTrust, System: a.c.System,
+		GatewayServices: !a.c.Standalone, Standalone: a.c.Standalone, Offline: !a.c.Live, WithoutPods: true, TrustFile: systemTrust, System: a.c.System,
 		SharedOnly: limits.SharedOnly, SharedMemory: limits.SharedMemory, SharedListeners: limits.SharedListeners, SharedCertificates: limits.SharedCertificates,
 		Mesh: a.c.Mesh != MeshDisabled, MeshMemory: limits.MeshMemory, TrustDomain: standInDomain,
 	})

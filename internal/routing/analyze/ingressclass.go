@@ -204,6 +204,7 @@ func (a *analysis) stubGateway(k object.Key) {
 			Infrastructure: &gatewayv1.GatewayInfrastructure{
 				ParametersRef: &gatewayv1.LocalParametersReference{Group: configv1.GroupName, Kind: gatewayv1.Kind(object.GatewayParameters), Name: parameters.Name},
 			},
+			AllowedListeners: &gatewayv1.AllowedListeners{Namespaces: &gatewayv1.ListenerNamespaces{From: new(gatewayv1.NamespacesFromAll)}},
 			Listeners: []gatewayv1.Listener{
 				{Name: "http", Protocol: gatewayv1.HTTPProtocolType, Port: 80, AllowedRoutes: all},
 				{Name: "https", Protocol: gatewayv1.HTTPSProtocolType, Port: 443, AllowedRoutes: all, TLS: tls},

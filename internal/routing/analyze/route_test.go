@@ -67,6 +67,25 @@ spec:
 	}
 }
 
+func TestEndpointsOfAMeshedNamespaceNeedNoPods(t *testing.T) {
+	list := run(t, config(code.Anywhere), gatewayOfOne+
+		document(gatewayAPI, "HTTPRoute", "shop", "parentRefs: [{name: web}], rules: [{backendRefs: [{name: shop, port: 80}]}]")+`---
+{apiVersion: v1, kind: Namespace, metadata: {name: default, labels: {aether.io/managed: "true"}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: shop}, spec: {ports: [{port: 80}], selector: {app: shop}}}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: shop-1, labels: {kubernetes.io/service-name: shop}}
+addressType: IPv4
+ports: [{port: 8080}]
+endpoints: [{addresses: [192.0.2.1], targetRef: {kind: Pod, name: shop-a, uid: a}}]
+`)
+	if len(list) > 0 {
+		t.Errorf("found %v", list)
+	}
+}
+
 func TestEndpointSliceWithoutItsServiceIsNoMissingEndpoint(t *testing.T) {
 	list := run(t, config(code.Anywhere), gatewayOfOne+
 		document(gatewayAPI, "HTTPRoute", "shop", "parentRefs: [{name: web}], rules: [{backendRefs: [{name: shop, port: 80}]}]")+`---

@@ -23,6 +23,8 @@ type Mesh struct {
 	SharedProxy string // the SPIFFE ID of the shared proxies
 	// Managed reports whether the pods of a namespace belong in the mesh.
 	Managed func(c *incremental.Node, namespace string) bool
+	// WithoutPods means that an endpoint does not wait for its pod, because none will arrive.
+	WithoutPods bool
 }
 
 // ForProxy returns the cluster for dedicated proxies. It differs from c.Cluster if it opens TCP streams to
@@ -58,7 +60,7 @@ func (t *Clusters) identify(c *incremental.Node, namespace string, port backend.
 		}
 		switch {
 		case !usesMesh:
-		case !known && t.mesh.Managed(c, cmp.Or(ref.Namespace, namespace)):
+		case !known && !t.mesh.WithoutPods && t.mesh.Managed(c, cmp.Or(ref.Namespace, namespace)):
 			return "", backend.ErrUnmatched
 		case pod.Identity != "":
 			return pod.Identity, t.checkGrant(c, namespace, pod)

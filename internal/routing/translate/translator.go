@@ -62,6 +62,7 @@ type Config struct {
 	GatewayServices  bool // a Service supplies each Gateway's bound ports and addresses
 	Standalone       bool // the shared proxies serve every Gateway, without Services
 	Guard            backend.Guard
+	WithoutPods      bool
 	System           meshconfig.System
 	Collector        rtds.Collector
 	// SharedMemory is the quota of each namespace on a shared proxy, in bytes. Zero means no quota.
@@ -189,7 +190,7 @@ func (tr *translator) addCollections() {
 	tr.backendTLS = backendtls.New(s, tr.entries, tr.credentials, tr.config.TrustFile)
 	var peers *cluster.Mesh
 	if tr.config.Mesh {
-		peers = &cluster.Mesh{TrustDomain: tr.config.TrustDomain, Managed: tr.namespaces.Managed}
+		peers = &cluster.Mesh{TrustDomain: tr.config.TrustDomain, Managed: tr.namespaces.Managed, WithoutPods: tr.config.WithoutPods}
 		peers.SharedProxy = mesh.AccountIdentity(tr.config.TrustDomain, tr.config.ReleaseNamespace, infra.SharedProxyAccount)
 	}
 	tr.clusters = cluster.New(s, cluster.Config{
