@@ -119,6 +119,7 @@ nav:
           - reference/layer4.md
           - reference/ingress.md
           - reference/ingress-nginx.md
+          - reference/ingress-migrate.md
           - reference/http.md
           - reference/http3.md
           - reference/backends.md

@@ -25,6 +25,10 @@ func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
 	if r.Options.StatusOnly && spec.External != nil {
 		r.site.ingress.note(Warning, r.Fields["external"], "a client that the authorization service denies gets that service's response, and not just its status")
 	}
+	isAuthorization := func(h configv1.AuthIdentityHeader) bool { return h == "authorization" }
+	if r.Options.ClearAuthorization && slices.ContainsFunc(deref(spec.External).IdentityHeaders, isAuthorization) {
+		r.site.ingress.note(Warning, r.Fields["external"], "the backend gets the client's own Authorization header if the authorization service returns none")
+	}
 	if r.Options.UserPerEntry && spec.Basic != nil {
 		r.site.ingress.note(Error, r.Fields["basic"], "an AuthPolicy reads its users from the entry %s in the htpasswd format; add it to Secret %s, or requests get 500",
 			configv1.BasicAuthKey, spec.Basic.SecretRef.Name)
@@ -109,6 +113,9 @@ func (r *rule) trafficPolicy() *trafficv1.TrafficPolicySpec {
 	if hash := deref(spec.LoadBalancer).Hash; hash != nil && strings.HasPrefix(string(deref(hash.Name)), ":") {
 		spec.LoadBalancer = nil
 		in.note(Warning, r.Fields["loadBalancer"], "a TrafficPolicy cannot select an endpoint by the path or the host, so the default balancing applies")
+	}
+	if r.Options.Edits != nil {
+		in.note(Warning, annotations, "a TrafficPolicy cannot edit the cookies and redirects of a backend, so clients get them unchanged")
 	}
 	if limit := spec.MaxRequestBodyKiB; limit != nil && r.Options.MaxBodyBytes%1024 != 0 {
 		in.note(Warning, annotations, "the limit of %d bytes for request bodies is rounded up to %d KiB", r.Options.MaxBodyBytes, *limit)
