@@ -36,19 +36,19 @@ type Server struct {
 // StartIngresses serves the hosts as Ingresses on Aether, with the dialect IngressNginx. It sets c.Dir.
 func StartIngresses(ctx context.Context, c rig.Config, hosts *Hosts) (*Server, error) {
 	s := &Server{objects: asIngress}
-	return s, s.startAether(ctx, c, hosts, aetherClass())
+	return s.startAether(ctx, c, hosts, aetherClass())
 }
 
 // StartHTTPRoutes serves the hosts as HTTPRoutes and ListenerSets on Aether. It sets c.Dir.
 func StartHTTPRoutes(ctx context.Context, c rig.Config, hosts *Hosts) (*Server, error) {
 	s := &Server{objects: asHTTPRoute}
-	return s, s.startAether(ctx, c, hosts, nil)
+	return s.startAether(ctx, c, hosts, nil)
 }
 
 // StartTraefik serves the hosts as Ingresses with Traefik's ingress-nginx provider.
 func StartTraefik(ctx context.Context, program string, hosts *Hosts) (*Server, error) {
 	s := &Server{objects: asIngress, settle: func(ctx context.Context) error { return run.Sleep(ctx, traefikThrottle) }}
-	return s, s.start(ctx, rig.Config{}, hosts, func() error {
+	return s.start(ctx, rig.Config{}, hosts, func() error {
 		port, err := freeport.Range(2)
 		if err != nil {
 			return err
@@ -65,10 +65,10 @@ func StartTraefik(ctx context.Context, program string, hosts *Hosts) (*Server, e
 	})
 }
 
-func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, class []rig.Object) error {
+func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, class []rig.Object) (*Server, error) {
 	pair, err := hosts.issue("default.example.com")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	c.EnvoyFlags = []string{"--drain-strategy", "immediate", "--drain-time-s", fmt.Sprint(drainTime.Seconds())}
 	return s.start(ctx, c, hosts, func() error {
@@ -94,15 +94,16 @@ func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, cl
 	})
 }
 
-// start creates the objects of the hosts, and then calls launch to start the server's programs. It returns when
+// start creates the objects of the hosts, and then calls launch to start the server's programs. It returns s when
 // every host serves and the programs are idle. On failure it stops everything again.
-func (s *Server) start(ctx context.Context, c rig.Config, hosts *Hosts, launch func() error) (err error) {
+func (s *Server) start(ctx context.Context, c rig.Config, hosts *Hosts, launch func() error) (*Server, error) {
+	var err error
 	if s.dir, err = os.MkdirTemp("", "ab"); err != nil {
-		return err
+		return nil, err
 	}
 	c.Dir = s.dir
 	if s.rig, err = rig.Open(ctx, c); err != nil {
-		return errors.Join(err, os.RemoveAll(s.dir))
+		return nil, errors.Join(err, os.RemoveAll(s.dir))
 	}
 	for _, step := range []func() error{
 		func() error { return s.populate(ctx, hosts) },
@@ -111,11 +112,12 @@ func (s *Server) start(ctx context.Context, c rig.Config, hosts *Hosts, launch f
 		func() error { return s.AwaitIdle(ctx) },
 	} {
 		if err := step(); err != nil {
-			defer s.Close()
-			return fmt.Errorf("%w\n%s", err, s.Logs())
+			logs := s.Logs()
+			s.Close()
+			return nil, fmt.Errorf("%w\n%s", err, logs)
 		}
 	}
-	return nil
+	return s, nil
 }
 
 func (s *Server) populate(ctx context.Context, hosts *Hosts) error {
