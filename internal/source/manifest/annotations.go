@@ -56,7 +56,7 @@ func salvageAnnotations(text []byte) []byte {
 		return []byte("{}")
 	}
 	at := specStart.FindIndex(text)
-	if at == nil || annotationName.Match(text[at[0]:]) {
+	if len(at) == 0 || annotationName.Match(text[at[0]:]) {
 		return nil
 	}
 	head, err := Parse(text[:at[0]])

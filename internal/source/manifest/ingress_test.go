@@ -46,7 +46,7 @@ func TestIngressValidation(t *testing.T) {
 		"a boolean annotation":        {ingress, "a: b", "a: true", "Refused metadata.annotations.example.com/a: want string, got bool: put quotes around it"},
 		"a misplaced annotation":      {ingress, "    example.com/a", "  example.com/a", "Refused metadata.example.com/a: is not a known field"},
 		"two classes":                 {ingress, "example.com/a", "kubernetes.io/ingress.class", "Warning metadata.annotations[kubernetes.io/ingress.class]: has no effect"},
-		"no rules":                    {ingress[:strings.Index(ingress, "  rules")], "", "", "Refused spec: Required value"},
+		"no rules":                    {strings.Split(ingress, "  rules")[0], "", "", "Refused spec: Required value"},
 		"an address as the host":      {ingress, "shop.example.com", "192.0.2.1", "Refused spec.rules[0].host: Invalid value"},
 		"a wildcard in the middle":    {ingress, "*.example", "a.*", "Refused spec.tls[0].hosts[0]: Invalid value"},
 		"an invalid Secret name":      {ingress, "secretName: shop", "secretName: a/b", "Refused spec.tls[0].secretName"},

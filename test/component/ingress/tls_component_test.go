@@ -61,7 +61,7 @@ func TestCertificates(t *testing.T) {
 		var connections []*tls.Conn
 		for _, host := range []string{"own.test", "wrong.test"} {
 			conn := must.Get(tls.Dial("tcp", fmt.Sprint("127.0.0.1:", r.offset+443), &tls.Config{ServerName: host, InsecureSkipVerify: true}))(t)
-			defer conn.Close()
+			t.Cleanup(func() { _ = conn.Close() })
 			connections = append(connections, conn)
 		}
 		r.apply(t, certificate(t, "default", "new", "new.test"), withSecret("new", "new.test", "new"), certificate(t, "default", "own", "own.test", "more.test"),

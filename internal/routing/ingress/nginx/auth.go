@@ -55,7 +55,7 @@ func (r *reader) authentication() *authentication {
 }
 
 // unquotable matches the characters that a realm cannot have.
-var unquotable = regexp.MustCompile(`[^ !#-\[\]-~]`)
+var unquotable = regexp.MustCompile(`["\\]|[[:^print:]]`)
 
 func (r *reader) basic() *configv1.BasicAuth {
 	kind, secret := r.text("auth-type"), r.text("auth-secret")
@@ -83,7 +83,7 @@ func (r *reader) basic() *configv1.BasicAuth {
 
 var (
 	hostVariable = regexp.MustCompile(`\$(?:host|http_host|best_http_host|server_name)\b|\$\{(?:host|http_host|best_http_host|server_name)\}`)
-	checkURL     = regexp.MustCompile(`^https?://[-A-Za-z0-9.:\[\]]+([/?][!%-~]*)?$`)
+	checkURL     = regexp.MustCompile(`^https?://[-A-Za-z0-9.:\[\]]+([/?][^"#$[:^graph:]]*)?$`)
 	plainHeader  = regexp.MustCompile(`^[a-z0-9][-a-z0-9]{0,63}$`)
 	// proxyHeader matches the headers that an AuthPolicy cannot take from its service.
 	proxyHeader = regexp.MustCompile(`^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|cookie|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$`)

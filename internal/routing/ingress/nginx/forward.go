@@ -118,7 +118,8 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	}
 	r.Response = x.responseHeaders(s, 0)
 	x.requestHeaders(s, &r)
-	return r, s.cause, x.rewritePath(s, &r)
+	err = x.rewritePath(s, &r)
+	return r, s.cause, err
 }
 
 // rewritePath gives a rule the result of the branch's rewrites.

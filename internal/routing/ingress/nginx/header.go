@@ -103,7 +103,7 @@ func (r snippetReader) moreHeaders(d *crossplane.Directive, ofRequest bool) (lis
 	for args := d.Args; len(args) > 0; args = args[1:] {
 		switch arg := args[0]; {
 		case arg == "-s" && len(args) > 1 && !ofRequest:
-			for _, text := range strings.Fields(args[1]) {
+			for text := range strings.FieldsSeq(args[1]) {
 				status, err := strconv.ParseUint(text, 10, 16)
 				if err != nil {
 					return nil, fmt.Errorf("%q is not a status", text)

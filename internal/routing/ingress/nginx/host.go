@@ -40,7 +40,7 @@ func (r *reader) readHost() {
 		r.differs("app-root", "%q is not a path, so requests for / are not redirected", h.appRoot)
 		h.appRoot = ""
 	}
-	for _, alias := range strings.Fields(strings.ToLower(strings.ReplaceAll(r.text("server-alias"), ",", " "))) {
+	for alias := range strings.FieldsSeq(strings.ToLower(strings.ReplaceAll(r.text("server-alias"), ",", " "))) {
 		if len(validation.IsDNS1123Subdomain(strings.TrimPrefix(alias, "*."))) == 0 {
 			h.aliases = append(h.aliases, alias)
 		} else {

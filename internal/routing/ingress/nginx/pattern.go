@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"regexp/syntax"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -195,8 +196,8 @@ func isAnything(re *syntax.Regexp) bool {
 
 // head returns the parts before a group that takes all the rest of the text, or false if the group is no such one.
 func (c *compiled) head(group int) ([]*syntax.Regexp, bool) {
-	for i := len(c.parts) - 1; i >= 0; i-- {
-		switch part := c.parts[i]; {
+	for i, part := range slices.Backward(c.parts) {
+		switch {
 		case part.Op == syntax.OpCapture && part.Cap == group && isAnything(part.Sub[0]):
 			return c.parts[:i], true
 		case part.Op != syntax.OpEndText && !isAnything(part):

@@ -213,7 +213,7 @@ var locationSyntax = regexp.MustCompile(`^(=|\^~|~\*|~|) ?(.+)$`)
 func (r snippetReader) location(b *block, d *crossplane.Directive, in context) error {
 	part := locationSyntax.FindStringSubmatch(strings.Join(d.Args, " "))
 	switch {
-	case part == nil || len(d.Args) == 2 && d.Args[0] != part[1]:
+	case len(part) == 0 || len(d.Args) == 2 && d.Args[0] != part[1]:
 		return errors.New("the modifier must be =, ^~, ~ or ~*")
 	case in == inSnippetLocation:
 		return errors.New("it cannot be within another location of the snippet")
