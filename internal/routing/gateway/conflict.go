@@ -166,7 +166,9 @@ func named(list []Section, by key.Name, which []int) []string {
 			out = append(out, "more")
 		}
 	}
-	if foreign > 0 {
+	if foreign == 1 {
+		out = append(out, "a listener of another object")
+	} else if foreign > 1 {
 		out = append(out, fmt.Sprintf("%d listeners of other objects", foreign))
 	}
 	return out

@@ -24,7 +24,7 @@ statuses:
           - "Accepted=True"
           - "Programmed=Unknown"
           - "ResolvedRefs=True"
-          - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of 1 listeners of other objects"
+          - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of a listener of another object"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"
@@ -172,7 +172,7 @@ statuses:
           - "Accepted=True"
           - "Programmed=Unknown"
           - "ResolvedRefs=True"
-          - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of 1 listeners of other objects"
+          - "OverlappingTLSConfig=True OverlappingHostnames: hostnames overlap with those of a listener of another object"
         supportedKinds:
           - "HTTPRoute"
           - "GRPCRoute"

@@ -15,9 +15,11 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/route"
@@ -111,7 +113,7 @@ func (m *migration) run(class *class, documents []analyze.Document) (Result, err
 		return nil, err
 	}
 	if len(m.sources)+len(skipped) == 0 && class.settings == nil {
-		return nil, errors.New("found no Ingress to convert, and no ConfigMap of ingress-nginx")
+		return nil, errors.New("found no Ingress to convert, and no ConfigMap of ingress-nginx whose class Aether does not serve yet; name one with --configmap")
 	}
 	if err := m.checkListenerSets(); err != nil {
 		return nil, err
@@ -180,7 +182,24 @@ func (m *migration) selectIngresses(documents []analyze.Document) (skipped Resul
 			m.addSource(newSource(o, x))
 		}
 	}
+	m.noteCanaries()
 	return skipped, nil
+}
+
+// noteCanaries names the canaries that are not selected, but share a host with a selected Ingress.
+func (m *migration) noteCanaries() {
+	for _, k := range key.Sorted(m.expansions, object.Key.Compare) {
+		x := m.expansions[k]
+		if m.selected[k] != nil || len(x.Sites) > 0 || x.Class.Spec.Dialect != configv1.IngressDialectNginx {
+			continue
+		}
+		hosts := nginx.CanaryHosts(m.objects[k].(*networkingv1.Ingress), x.Class)
+		for _, in := range m.sources {
+			if slices.ContainsFunc(m.expansions[in.key()].Sites, func(s route.ExpandedSite) bool { return slices.Contains(hosts, s.Name) }) {
+				in.note(Warning, "", "the routes include the share of the canary %s, which no longer controls it; delete the canary with its main Ingress", k)
+			}
+		}
+	}
 }
 
 // unusable reports a document that may be a selected Ingress, or may protect one, but is invalid or a duplicate.

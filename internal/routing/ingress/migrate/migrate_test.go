@@ -151,12 +151,16 @@ spec:
 			change: func(c *Config) { c.Ingresses = only("app") },
 			want:   []string{"deleting the Ingress changes the rules of Ingress/shop/web"},
 		},
+		"a canary that is not selected is named": {
+			input:  oneIngress("web", nil, "/") + oneIngress("next", map[string]string{"canary": "true"}, "/"),
+			change: func(c *Config) { c.Ingresses = only("web") }, want: []string{"the share of the canary Ingress/shop/next"},
+		},
 		"client certificates keep a host closed": {input: clients, want: []string{closed, "mode: Required", "kind: ReferenceGrant"}},
 		"merged parameters open the host": {
 			input: clients, change: func(c *Config) { c.ParametersMerged = true }, want: []string{"name: ssl-client-verify"}, not: []string{closed, "error:"},
 		},
 		"a restricting key closes all rules": {
-			input: configMap + "{server-snippet: 'deny all;'}\n" + oneIngress("web", nil, "/"), want: []string{"error: ConfigMap/edge/ingress-nginx-controller: data[server-snippet]", closed},
+			input: configMap + "{server-snippet: 'deny all;'}\n" + oneIngress("web", nil, "/"), want: []string{"error: ConfigMap/edge/ingress-nginx-controller: data[server-snippet]", "return 503 closes all paths", closed},
 			not: []string{"backendRefs"},
 		},
 		"an ignored key does not": {

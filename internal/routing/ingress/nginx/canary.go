@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	networkingv1 "k8s.io/api/networking/v1"
+
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 )
@@ -48,6 +51,14 @@ func (r *reader) canary() *canary {
 		r.in.findings[i].Message = strings.Replace(r.in.findings[i].Message, "all paths answer 503", "the canary receives no requests", 1)
 	}
 	return c
+}
+
+// CanaryHosts returns the hosts of a canary, or nil for another Ingress.
+func CanaryHosts(o *networkingv1.Ingress, class *expansion.Class) []string {
+	if r := newReader(o, class); r.canary() != nil {
+		return r.in.Hosts()
+	}
+	return nil
 }
 
 func (r *reader) headerChoices(name string) []choice {

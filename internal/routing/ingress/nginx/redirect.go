@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"aether.io/aether/internal/routing/report"
 )
 
 // httpsRedirect says when a location redirects plain HTTP.
@@ -34,6 +36,9 @@ func (r *reader) commonSnippet() *block {
 	first := len(r.in.findings)
 	p := snippetReader{reader: r, at: "spec.ingressClassName"}
 	b := p.read(r.in.class.Spec.CommonSnippet, false)
+	if b != nil && len(b.statements) > 0 && b.statements[0].kind == returns && b.statements[0].status == 503 { // see [ReadConfigMap]
+		p.note(report.ReasonUnsupportedSetting, b.statements[0].line, "return 503 closes all paths; aetherctl migrate adds it for a restriction that it cannot convert")
+	}
 	for i := range r.in.findings[first:] {
 		f := &r.in.findings[first+i]
 		f.Message = fmt.Sprintf("commonSnippet of IngressParameters %s: %s", r.in.class.Parameters, f.Message)
