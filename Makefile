@@ -55,8 +55,8 @@ RACE_TEST := $(TEST_ENV) $(LESS_GC) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOT
              -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
 # These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
 SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/source/manifest/... ./internal/source/validate/...
-# Two suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
-NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/reference/...
+# Three suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
+NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/ingress/... ./test/component/reference/...
 # The other packages, for the given build flags. Those in test/ wait the longest, so they start first.
 concurrent = $(filter-out $(shell $(GO) list -e -find $(1) $(NO_RACE)),$(shell $(GO) list -e -find $(1) ./test/... ./...))
 # Runs targets in parallel lanes and prints the time of each. The script describes its arguments.
