@@ -16,9 +16,9 @@ var editScript string
 
 // Edits changes the redirects and cookies of a backend's responses. All texts must be printable ASCII.
 type Edits struct {
-	Redirect     Replacement   // of the start of the URL in Location and Refresh
-	CookiePath   Replacement   // of the start of the attribute
-	CookieDomain Replacement   // of the attribute after any leading dot, in any case
+	Redirect     Replacement   // replaces the start of the URL in the headers Location and Refresh
+	CookiePath   Replacement   // replaces the start of a cookie's Path
+	CookieDomain Replacement   // replaces a cookie's Domain; the comparison ignores case and a leading dot
 	CookieFlags  []CookieFlags // the first entry for a cookie applies
 	// Session is the name of the route's session cookie. It is not changed, and neither are those named Session-*.
 	Session string

@@ -28,7 +28,7 @@ type RateLimit struct {
 	Burst     uint32
 	ByAddress bool
 	Header    string // cannot be combined with ByAddress
-	Status    uint32 // of the response to excess requests; 0 means 429
+	Status    uint32 // the HTTP status for requests over the limit; 0 means 429
 }
 
 // Clients choose the keys, so these two limits bound the memory of a rate limit.

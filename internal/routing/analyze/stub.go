@@ -114,7 +114,7 @@ func (a *analysis) addStub(r reference) {
 
 // addEntries adds the entries for a use to the data of a stub Secret.
 func addEntries(data map[string][]byte, use secretUse) {
-	const hash = "{SHA}AAAAAAAAAAAAAAAAAAAAAAAAAAA=" // of no known password
+	const hash = "{SHA}AAAAAAAAAAAAAAAAAAAAAAAAAAA=" // no known password has this hash
 	switch use {
 	case passwordFile:
 		data[configv1.BasicAuthKey] = []byte("stand-in:" + hash)

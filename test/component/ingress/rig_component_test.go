@@ -52,7 +52,7 @@ type rig struct {
 	serial   int
 	created  map[object.Key]time.Time
 	statuses map[object.Key]routing.Status
-	ports    map[string]int // of the backends
+	ports    map[string]int // the port of each backend, by name
 }
 
 const base = `

@@ -42,7 +42,7 @@ spec:
 
 // site fills testdata/site.yaml.
 type site struct {
-	Name        string // of the namespace
+	Name        string // the name of the namespace
 	Nginx       bool   // the class has the dialect IngressNginx, and the Ingress requires a password
 	EditInPlace bool   // cert-manager adds the challenge's path to the Ingress, instead of creating a second one
 

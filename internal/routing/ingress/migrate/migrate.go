@@ -61,7 +61,7 @@ type migration struct {
 	view        routing.View
 	languages   *languages
 	policies    map[policyTarget][]object.Key
-	expansions  map[object.Key]route.Expansion // of all Ingresses that Aether serves
+	expansions  map[object.Key]route.Expansion // one for each Ingress that Aether serves, selected or not
 	remaining   map[key.Host][]table.Entry     // the matches after the selected Ingresses are deleted
 
 	sources   []*source

@@ -35,7 +35,7 @@ type source struct {
 	listeners []*listener
 	sets      []*gatewayv1.ListenerSet
 	grants    []grant
-	needs     *needs // of its Gateway
+	needs     *needs // the settings that its Gateway needs, shared with the Gateway's other sources
 }
 
 // site is a host of a selected Ingress on one listener.

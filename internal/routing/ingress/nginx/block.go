@@ -11,7 +11,7 @@ import (
 
 // block holds the directives of a snippet, or of a location or an if within one.
 type block struct {
-	text string // of a whole snippet
+	text string // the source text; set only on a snippet's outermost block
 
 	statements []statement // the directives that run in their order
 	added      []header    // add_header
@@ -73,11 +73,11 @@ type statement struct {
 	line  int // 0 for an annotation that is no snippet
 
 	name    string  // the variable that is set or tested
-	op      string  // of a test: "", = or ~
+	op      string  // the operator of an if: "", = or ~
 	negated bool    // the test has !
-	pattern pattern // of a test or a rewrite
+	pattern pattern // the regular expression of an if or a rewrite
 	text    string  // the operand, target, body or value, with variables
-	flag    string  // of a rewrite
+	flag    string  // the flag of a rewrite, such as last or break
 	status  int
 	body    *block
 }

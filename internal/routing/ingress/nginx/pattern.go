@@ -110,7 +110,7 @@ type patterns map[string]*compiled
 
 type compiled struct {
 	*regexp.Regexp
-	parts   []*syntax.Regexp // of the top-level concatenation
+	parts   []*syntax.Regexp // the elements of the top-level concatenation
 	program *syntax.Prog
 }
 
