@@ -4,8 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// AccessPolicy limits the callers of pods in the mesh. A pod that any policy selects refuses plaintext,
-// and accepts only the calls that one of those policies allows.
+// AccessPolicy limits the calls to pods in the mesh. A pod that an enforced policy selects refuses plaintext,
+// and accepts only the calls that one of its policies allows and none denies.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=accesspolicies,scope=Namespaced
@@ -15,6 +15,7 @@ import (
 // +kubebuilder:printcolumn:name="Applied",type=string,JSONPath=`.status.conditions[?(@.type=="Applied")].status`
 // +kubebuilder:printcolumn:name="Selected",type=integer,JSONPath=`.status.pods.selected`
 // +kubebuilder:printcolumn:name="Unprotected",type=integer,JSONPath=`.status.pods.unprotected`
+// +kubebuilder:printcolumn:name="Mode",type=string,JSONPath=`.spec.mode`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type AccessPolicy struct {
 	metav1.TypeMeta   `json:",inline"`
@@ -24,7 +25,9 @@ type AccessPolicy struct {
 	// +required
 	Spec AccessPolicySpec `json:"spec"`
 
-	// DecodeError explains why this binary could not decode the spec. The policy is then invalid.
+	// DecodeError is always empty.
+	//
+	// Deprecated: The condition Accepted reports why a policy is invalid.
 	DecodeError string `json:"-"`
 
 	// +optional
@@ -43,63 +46,29 @@ type AccessPolicyList struct {
 // AccessPolicySpec selects pods and lists their allowed callers.
 //
 // +kubebuilder:object:generate=true
+// +kubebuilder:validation:XValidation:rule="!has(self.allow) || !has(self.rules) && !has(self.mode)",message="allow cannot be combined with rules or mode; move its entries to rules, with action: Allow"
 type AccessPolicySpec struct {
 	// Pods of the policy's namespace to protect. An empty selector, {}, selects all of them.
 	// +required
 	PodSelector PodSelector `json:"podSelector"`
 
-	// Calls to allow. A policy without rules allows none.
+	// Callers to allow on whole ports. It is a short form of rules with the action Allow.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	Allow []AccessRule `json:"allow,omitempty"`
-}
 
-// PodSelector is a Kubernetes label selector. It has its own type so that the CRD can validate it.
-//
-// +structType=atomic
-// +kubebuilder:object:generate=true
-type PodSelector struct {
-	// Labels that a pod must have.
-	// +optional
-	// +kubebuilder:validation:MaxProperties=16
-	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="each key must be a valid label key"
-	MatchLabels map[string]LabelValue `json:"matchLabels,omitempty"`
-
-	// Further requirements that a pod's labels must meet.
+	// Calls to allow or deny. Their order does not matter, and Deny takes precedence in all policies of a pod.
+	// A policy with only Deny rules leaves other calls as they are. A policy without rules allows no call.
 	// +optional
 	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=16
-	MatchExpressions []LabelRequirement `json:"matchExpressions,omitempty"`
-}
+	// +kubebuilder:validation:MaxItems=32
+	Rules []AccessPolicyRule `json:"rules,omitempty"`
 
-// LabelValue is the value of a Kubernetes label.
-//
-// +kubebuilder:validation:MaxLength=63
-// +kubebuilder:validation:Pattern=`^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$`
-type LabelValue string
-
-// LabelRequirement is a requirement on one label.
-//
-// +kubebuilder:object:generate=true
-// +kubebuilder:validation:XValidation:rule="(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",message="In and NotIn require values; Exists and DoesNotExist allow none"
-type LabelRequirement struct {
-	// Key of the label.
-	// +required
-	// +kubebuilder:validation:MaxLength=317
-	// +kubebuilder:validation:Pattern=`^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$`
-	Key string `json:"key"`
-
-	// Relation between the label and the values.
-	// +required
-	// +kubebuilder:validation:Enum=In;NotIn;Exists;DoesNotExist
-	Operator metav1.LabelSelectorOperator `json:"operator"`
-
-	// Values for In and NotIn.
+	// Enforce denies calls. Audit lets them proceed, and logs and counts those that Enforce would deny. If absent,
+	// the policy is enforced.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=64
-	Values []LabelValue `json:"values,omitempty"`
+	Mode PolicyMode `json:"mode,omitempty"`
 }
 
 // AccessRule allows each of its callers to reach each of its ports.
@@ -124,6 +93,111 @@ type AccessRule struct {
 	Ports []int32 `json:"ports,omitempty"`
 }
 
+// AccessAction is the effect of an AccessPolicyRule.
+//
+// +kubebuilder:validation:Enum=Allow;Deny
+type AccessAction string
+
+// Values of AccessAction.
+const (
+	AccessAllow AccessAction = "Allow"
+	AccessDeny  AccessAction = "Deny"
+)
+
+// AccessPolicyRule matches the calls of any of its callers to any of its ports. With http or grpc, it matches only
+// the requests that one of their entries describes.
+//
+// +kubebuilder:object:generate=true
+// +kubebuilder:validation:XValidation:rule="self.action != 'Allow' || has(self.from)",message="an Allow rule requires from; use namespace: '*' for all callers"
+// +kubebuilder:validation:XValidation:rule="has(self.ports) || !has(self.http) && !has(self.grpc)",message="http and grpc require ports, because the mesh then parses those ports as HTTP"
+type AccessPolicyRule struct {
+	// Whether the matching calls are allowed or denied.
+	// +required
+	Action AccessAction `json:"action"`
+
+	// Callers. A Deny rule without callers matches all of them.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=64
+	From []AccessSource `json:"from,omitempty"`
+
+	// TCP ports of the pod, not of a Service. If absent, all ports match.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:Minimum=1
+	// +kubebuilder:validation:items:Maximum=65535
+	// +kubebuilder:validation:XValidation:rule="!(18008 in self)",message="port 18008 belongs to the mesh; list the ports of the application"
+	Ports []int32 `json:"ports,omitempty"`
+
+	// HTTP requests.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	HTTP []HTTPAccess `json:"http,omitempty"`
+
+	// gRPC calls.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	GRPC []GRPCAccess `json:"grpc,omitempty"`
+}
+
+// HTTPAccess matches the requests that have any of its methods and any of its paths.
+//
+// +kubebuilder:object:generate=true
+// +kubebuilder:validation:MinProperties=1
+type HTTPAccess struct {
+	// Methods in upper case. If absent, all methods match.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=32
+	// +kubebuilder:validation:items:Pattern=`^[A-Z][-A-Z_]*$`
+	Methods []string `json:"methods,omitempty"`
+
+	// Paths without a query. A segment such as {id} matches any one segment. A final /* matches the path before it
+	// and all paths below. If absent, all paths match.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	Paths []AccessPath `json:"paths,omitempty"`
+}
+
+// AccessPath is a pattern for the path of a request.
+//
+// +kubebuilder:validation:MaxLength=256
+// +kubebuilder:validation:XValidation:rule="self != ” && self.matches('^(/([^/*{}]+|[{][A-Za-z0-9_-]+[}]))*(/[*]?)?$')",message="must start with /, and have no empty segment; {name} must be a whole segment, and * is allowed only as a final /*"
+// +kubebuilder:validation:XValidation:rule="self.matches('^([-A-Za-z0-9._~!$&()+,=:@/*{}]|%[2-9A-Fa-f][0-9A-Fa-f])*$')",message="must have no query, and must percent-encode all characters but letters, digits and -._~!$&()+,=:@"
+// +kubebuilder:validation:XValidation:rule="!self.matches('(?i)(/|%2f)([.]|%2e){1,2}(/|%2f|$)')",message="must not have the segment . or .."
+type AccessPath string
+
+// GRPCAccess matches calls to one gRPC service.
+//
+// +kubebuilder:object:generate=true
+type GRPCAccess struct {
+	// Name of the service with its package, such as shop.v1.Cart.
+	// +required
+	// +kubebuilder:validation:MaxLength=192
+	// +kubebuilder:validation:Pattern=`^[A-Za-z_][A-Za-z0-9_]*([.][A-Za-z_][A-Za-z0-9_]*)*$`
+	Service string `json:"service"`
+
+	// Methods of the service. If absent, all of them match.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=128
+	// +kubebuilder:validation:items:Pattern=`^[A-Za-z_][A-Za-z0-9_]*$`
+	Methods []string `json:"methods,omitempty"`
+}
+
 // AnyNamespace is the namespace of an AccessSource that matches every identity in the trust domain.
 const AnyNamespace = "*"
 
@@ -143,73 +217,4 @@ type AccessSource struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	ServiceAccount *string `json:"serviceAccount,omitempty"`
-}
-
-// The condition types of an AccessPolicy.
-const (
-	// AccessPolicyAccepted reports whether the spec is valid. An invalid policy allows nothing.
-	AccessPolicyAccepted = "Accepted"
-	// AccessPolicyProtected reports whether the policy selects pods, and all of them are in the mesh.
-	AccessPolicyProtected = "Protected"
-	// AccessPolicyApplied reports whether the agents enforce the spec on the selected pods in the mesh.
-	AccessPolicyApplied = "Applied"
-)
-
-// The condition reasons of an AccessPolicy.
-const (
-	AccessPolicyReasonAccepted      = "Accepted"
-	AccessPolicyReasonInvalid       = "Invalid"
-	AccessPolicyReasonProtected     = "Protected"
-	AccessPolicyReasonNoPods        = "NoPods"
-	AccessPolicyReasonPodsNotMeshed = "PodsNotMeshed"
-	AccessPolicyReasonNotManaged    = "NamespaceNotManaged"
-	AccessPolicyReasonMeshDisabled  = "MeshDisabled"
-	AccessPolicyReasonApplied       = "Applied"
-	AccessPolicyReasonProgressing   = "Progressing"
-	AccessPolicyReasonTooManyGrants = "TooManyGrants"
-)
-
-// AccessPolicyStatus is the observed state of an AccessPolicy.
-//
-// +kubebuilder:object:generate=true
-type AccessPolicyStatus struct {
-	// Generation of the spec that this status describes.
-	// +optional
-	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-
-	// Current conditions. The types are Accepted, Protected and Applied.
-	// +optional
-	// +listType=map
-	// +listMapKey=type
-	Conditions []metav1.Condition `json:"conditions,omitempty"`
-
-	// Pods that the policy selects. Absent while the mesh is disabled.
-	// +optional
-	Pods *AccessPolicyPods `json:"pods,omitempty"`
-}
-
-// AccessPolicyPods counts the scheduled, unfinished pods that an AccessPolicy selects.
-//
-// +kubebuilder:object:generate=true
-type AccessPolicyPods struct {
-	// Number of selected pods.
-	Selected int32 `json:"selected"`
-	// Number of selected pods that are not in the mesh, and so accept every caller.
-	Unprotected int32 `json:"unprotected"`
-	// The first unprotected pods by name.
-	// +optional
-	// +listType=map
-	// +listMapKey=name
-	// +kubebuilder:validation:MaxItems=10
-	UnprotectedPods []UnprotectedPod `json:"unprotectedPods,omitempty"`
-}
-
-// UnprotectedPod is a selected pod that is not in the mesh.
-//
-// +kubebuilder:object:generate=true
-type UnprotectedPod struct {
-	// Name of the pod.
-	Name string `json:"name"`
-	// Why the pod is not in the mesh, such as OptedOut, HostNetwork or NotEnrolled.
-	Reason string `json:"reason"`
 }

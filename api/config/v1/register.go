@@ -16,6 +16,7 @@ const (
 	KindMeshConfig        = "MeshConfig"
 	KindGatewayParameters = "GatewayParameters"
 	KindAccessPolicy      = "AccessPolicy"
+	KindEgressPolicy      = "EgressPolicy"
 	KindAuthPolicy        = "AuthPolicy"
 	KindTrafficPolicy     = "TrafficPolicy"
 	KindIngressParameters = "IngressParameters"
@@ -37,6 +38,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&GatewayParameters{}, &GatewayParametersList{},
 		&IngressParameters{}, &IngressParametersList{},
 		&AccessPolicy{}, &AccessPolicyList{},
+		&EgressPolicy{}, &EgressPolicyList{},
 		&AuthPolicy{}, &AuthPolicyList{},
 		&trafficv1.TrafficPolicy{}, &trafficv1.TrafficPolicyList{},
 	)

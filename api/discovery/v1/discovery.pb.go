@@ -1747,8 +1747,10 @@ type NodeStatus struct {
 	// Authority key identifiers of the other certificates that the client still uses: workload SVIDs, a
 	// gateway's mesh client certificate, the registrar's server certificate. Lower-case hexadecimal, sorted.
 	WorkloadIssuerKeyIds []string `protobuf:"bytes,9,rep,name=workload_issuer_key_ids,json=workloadIssuerKeyIds,proto3" json:"workload_issuer_key_ids,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// The client knows the fields 14 to 19 of a mesh Workload. An agent of 0.2.0 ignores them.
+	KnowsRules    bool `protobuf:"varint,10,opt,name=knows_rules,json=knowsRules,proto3" json:"knows_rules,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -1842,6 +1844,13 @@ func (x *NodeStatus) GetWorkloadIssuerKeyIds() []string {
 		return x.WorkloadIssuerKeyIds
 	}
 	return nil
+}
+
+func (x *NodeStatus) GetKnowsRules() bool {
+	if x != nil {
+		return x.KnowsRules
+	}
+	return false
 }
 
 type Check struct {
@@ -3113,7 +3122,7 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\rResourceError\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x8e\x03\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xaf\x03\n" +
 	"\n" +
 	"NodeStatus\x12\x1f\n" +
 	"\vbound_ports\x18\x01 \x03(\rR\n" +
@@ -3126,7 +3135,10 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\fpushed_roots\x18\x06 \x03(\tR\vpushedRoots\x124\n" +
 	"\x06checks\x18\a \x03(\v2\x1c.coxswain.discovery.v1.CheckR\x06checks\x12#\n" +
 	"\renvoy_version\x18\b \x01(\tR\fenvoyVersion\x125\n" +
-	"\x17workload_issuer_key_ids\x18\t \x03(\tR\x14workloadIssuerKeyIds\"{\n" +
+	"\x17workload_issuer_key_ids\x18\t \x03(\tR\x14workloadIssuerKeyIds\x12\x1f\n" +
+	"\vknows_rules\x18\n" +
+	" \x01(\bR\n" +
+	"knowsRules\"{\n" +
 	"\x05Check\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +

@@ -308,12 +308,27 @@ type Workload struct {
 	Enrollment *Enrollment `protobuf:"bytes,10,opt,name=enrollment,proto3" json:"enrollment,omitempty"`
 	// When the newest running container started, in Unix seconds on the node's clock. 0 if none runs.
 	Started int64 `protobuf:"varint,11,opt,name=started,proto3" json:"started,omitempty"`
-	// The calls that the pod accepts. Absent if no AccessPolicy selects the pod. It implies strict.
+	// The calls that the pod accepts. Absent if it accepts all. It implies strict. If rules is set, this
+	// holds only the grants that no deny rule limits, for an agent that does not know that field.
 	Access *Access `protobuf:"bytes,12,opt,name=access,proto3" json:"access,omitempty"`
 	// The AccessPolicy CRD is not available, so an absent access does not lift an earlier one.
 	PoliciesUnavailable bool `protobuf:"varint,13,opt,name=policies_unavailable,json=policiesUnavailable,proto3" json:"policies_unavailable,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Replaces access, if grants cannot express the pod's enforced AccessPolicies.
+	Rules *Rules `protobuf:"bytes,14,opt,name=rules,proto3" json:"rules,omitempty"`
+	// The calls that the pod would accept if all of its AccessPolicies were enforced. Absent if it audits nothing.
+	Audit *Rules `protobuf:"bytes,15,opt,name=audit,proto3" json:"audit,omitempty"`
+	// The outside destinations that the pod may reach. Absent if no enforced EgressPolicy selects the pod.
+	Egress *Egress `protobuf:"bytes,16,opt,name=egress,proto3" json:"egress,omitempty"`
+	// The same if all of its EgressPolicies were enforced. Absent if none is in audit mode.
+	EgressAudit *Egress `protobuf:"bytes,17,opt,name=egress_audit,json=egressAudit,proto3" json:"egress_audit,omitempty"`
+	// The EgressPolicy CRD is not available, so an absent egress does not lift an earlier one.
+	EgressUnavailable bool `protobuf:"varint,18,opt,name=egress_unavailable,json=egressUnavailable,proto3" json:"egress_unavailable,omitempty"`
+	// The default of the pod's namespace denies all calls, because no AccessPolicy isolates the pod.
+	DefaultDeny bool `protobuf:"varint,19,opt,name=default_deny,json=defaultDeny,proto3" json:"default_deny,omitempty"`
+	// The controller knows the fields 14 to 19. Without this, their absence lifts no restriction.
+	KnowsRules    bool `protobuf:"varint,20,opt,name=knows_rules,json=knowsRules,proto3" json:"knows_rules,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Workload) Reset() {
@@ -437,6 +452,347 @@ func (x *Workload) GetPoliciesUnavailable() bool {
 	return false
 }
 
+func (x *Workload) GetRules() *Rules {
+	if x != nil {
+		return x.Rules
+	}
+	return nil
+}
+
+func (x *Workload) GetAudit() *Rules {
+	if x != nil {
+		return x.Audit
+	}
+	return nil
+}
+
+func (x *Workload) GetEgress() *Egress {
+	if x != nil {
+		return x.Egress
+	}
+	return nil
+}
+
+func (x *Workload) GetEgressAudit() *Egress {
+	if x != nil {
+		return x.EgressAudit
+	}
+	return nil
+}
+
+func (x *Workload) GetEgressUnavailable() bool {
+	if x != nil {
+		return x.EgressUnavailable
+	}
+	return false
+}
+
+func (x *Workload) GetDefaultDeny() bool {
+	if x != nil {
+		return x.DefaultDeny
+	}
+	return false
+}
+
+func (x *Workload) GetKnowsRules() bool {
+	if x != nil {
+		return x.KnowsRules
+	}
+	return false
+}
+
+// Rules allows the calls that match a grant or an allow rule, and no deny rule.
+type Rules struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by principal and port.
+	Grants []*Grant `protobuf:"bytes,1,rep,name=grants,proto3" json:"grants,omitempty"`
+	// Each has requests.
+	Allow         []*Rule `protobuf:"bytes,2,rep,name=allow,proto3" json:"allow,omitempty"`
+	Deny          []*Rule `protobuf:"bytes,3,rep,name=deny,proto3" json:"deny,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rules) Reset() {
+	*x = Rules{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rules) ProtoMessage() {}
+
+func (x *Rules) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rules.ProtoReflect.Descriptor instead.
+func (*Rules) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Rules) GetGrants() []*Grant {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+func (x *Rules) GetAllow() []*Rule {
+	if x != nil {
+		return x.Allow
+	}
+	return nil
+}
+
+func (x *Rules) GetDeny() []*Rule {
+	if x != nil {
+		return x.Deny
+	}
+	return nil
+}
+
+// Rule matches calls to a pod.
+type Rule struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The policy and the field, such as "db/rules[0]".
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// As in Grant. Not empty.
+	Principals []string `protobuf:"bytes,2,rep,name=principals,proto3" json:"principals,omitempty"`
+	// Empty means all ports. Not empty if the rule has requests.
+	Ports []uint32 `protobuf:"varint,3,rep,packed,name=ports,proto3" json:"ports,omitempty"`
+	// Empty means all requests and connections.
+	Requests      []*RequestMatch `protobuf:"bytes,4,rep,name=requests,proto3" json:"requests,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rule) Reset() {
+	*x = Rule{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rule) ProtoMessage() {}
+
+func (x *Rule) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rule.ProtoReflect.Descriptor instead.
+func (*Rule) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Rule) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Rule) GetPrincipals() []string {
+	if x != nil {
+		return x.Principals
+	}
+	return nil
+}
+
+func (x *Rule) GetPorts() []uint32 {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+func (x *Rule) GetRequests() []*RequestMatch {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+// RequestMatch matches the HTTP requests that have any of its methods and any of its paths.
+type RequestMatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty means all methods.
+	Methods []string `protobuf:"bytes,1,rep,name=methods,proto3" json:"methods,omitempty"`
+	// Patterns as in an AccessPolicy. Empty means all paths.
+	Paths         []string `protobuf:"bytes,2,rep,name=paths,proto3" json:"paths,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestMatch) Reset() {
+	*x = RequestMatch{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestMatch) ProtoMessage() {}
+
+func (x *RequestMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestMatch.ProtoReflect.Descriptor instead.
+func (*RequestMatch) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *RequestMatch) GetMethods() []string {
+	if x != nil {
+		return x.Methods
+	}
+	return nil
+}
+
+func (x *RequestMatch) GetPaths() []string {
+	if x != nil {
+		return x.Paths
+	}
+	return nil
+}
+
+// Egress is the sum of the EgressPolicies that select a pod. Other outside destinations are denied.
+type Egress struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by host and port.
+	Allow         []*Outside `protobuf:"bytes,1,rep,name=allow,proto3" json:"allow,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Egress) Reset() {
+	*x = Egress{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Egress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Egress) ProtoMessage() {}
+
+func (x *Egress) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Egress.ProtoReflect.Descriptor instead.
+func (*Egress) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Egress) GetAllow() []*Outside {
+	if x != nil {
+		return x.Allow
+	}
+	return nil
+}
+
+// Outside is a destination outside the cluster.
+type Outside struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A hostname in lower case, which may start with "*.", or a CIDR without host bits.
+	Host string `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
+	// 0 means all ports.
+	Port          uint32 `protobuf:"varint,2,opt,name=port,proto3" json:"port,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Outside) Reset() {
+	*x = Outside{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outside) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outside) ProtoMessage() {}
+
+func (x *Outside) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outside.ProtoReflect.Descriptor instead.
+func (*Outside) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Outside) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Outside) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
 // Access is the sum of the AccessPolicies that select a pod. Calls that match no grant are denied.
 type Access struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -448,7 +804,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +816,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +829,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Access) GetGrants() []*Grant {
@@ -497,7 +853,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +865,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +878,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Grant) GetPrincipal() string {
@@ -551,7 +907,7 @@ type Enrollment struct {
 
 func (x *Enrollment) Reset() {
 	*x = Enrollment{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +919,7 @@ func (x *Enrollment) String() string {
 func (*Enrollment) ProtoMessage() {}
 
 func (x *Enrollment) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +932,7 @@ func (x *Enrollment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrollment.ProtoReflect.Descriptor instead.
 func (*Enrollment) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Enrollment) GetMeshed() bool {
@@ -635,7 +991,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +1003,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +1016,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Service) GetNamespace() string {
@@ -776,7 +1132,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +1144,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +1157,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Port) GetPort() uint32 {
@@ -873,7 +1229,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +1241,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +1254,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Endpoint) GetIp() string {
@@ -1005,7 +1361,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1017,7 +1373,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1030,7 +1386,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Topology) GetZone() string {
@@ -1063,7 +1419,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1075,7 +1431,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1088,7 +1444,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Peer) GetIp() string {
@@ -1162,7 +1518,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
 	"RoutedPort\x12-\n" +
 	"\x04port\x18\x01 \x01(\v2\x19.coxswain.mesh.v1.PortRefR\x04port\x125\n" +
-	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xb2\x03\n" +
+	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xf2\x05\n" +
 	"\bWorkload\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
@@ -1180,7 +1536,34 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"enrollment\x12\x18\n" +
 	"\astarted\x18\v \x01(\x03R\astarted\x120\n" +
 	"\x06access\x18\f \x01(\v2\x18.coxswain.mesh.v1.AccessR\x06access\x121\n" +
-	"\x14policies_unavailable\x18\r \x01(\bR\x13policiesUnavailable\"9\n" +
+	"\x14policies_unavailable\x18\r \x01(\bR\x13policiesUnavailable\x12-\n" +
+	"\x05rules\x18\x0e \x01(\v2\x17.coxswain.mesh.v1.RulesR\x05rules\x12-\n" +
+	"\x05audit\x18\x0f \x01(\v2\x17.coxswain.mesh.v1.RulesR\x05audit\x120\n" +
+	"\x06egress\x18\x10 \x01(\v2\x18.coxswain.mesh.v1.EgressR\x06egress\x12;\n" +
+	"\fegress_audit\x18\x11 \x01(\v2\x18.coxswain.mesh.v1.EgressR\vegressAudit\x12-\n" +
+	"\x12egress_unavailable\x18\x12 \x01(\bR\x11egressUnavailable\x12!\n" +
+	"\fdefault_deny\x18\x13 \x01(\bR\vdefaultDeny\x12\x1f\n" +
+	"\vknows_rules\x18\x14 \x01(\bR\n" +
+	"knowsRules\"\x92\x01\n" +
+	"\x05Rules\x12/\n" +
+	"\x06grants\x18\x01 \x03(\v2\x17.coxswain.mesh.v1.GrantR\x06grants\x12,\n" +
+	"\x05allow\x18\x02 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x05allow\x12*\n" +
+	"\x04deny\x18\x03 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x04deny\"\x8c\x01\n" +
+	"\x04Rule\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"principals\x18\x02 \x03(\tR\n" +
+	"principals\x12\x14\n" +
+	"\x05ports\x18\x03 \x03(\rR\x05ports\x12:\n" +
+	"\brequests\x18\x04 \x03(\v2\x1e.coxswain.mesh.v1.RequestMatchR\brequests\">\n" +
+	"\fRequestMatch\x12\x18\n" +
+	"\amethods\x18\x01 \x03(\tR\amethods\x12\x14\n" +
+	"\x05paths\x18\x02 \x03(\tR\x05paths\"9\n" +
+	"\x06Egress\x12/\n" +
+	"\x05allow\x18\x01 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x05allow\"1\n" +
+	"\aOutside\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
+	"\x04port\x18\x02 \x01(\rR\x04port\"9\n" +
 	"\x06Access\x12/\n" +
 	"\x06grants\x18\x01 \x03(\v2\x17.coxswain.mesh.v1.GrantR\x06grants\"9\n" +
 	"\x05Grant\x12\x1c\n" +
@@ -1255,36 +1638,50 @@ func file_api_mesh_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_api_mesh_v1_mesh_proto_rawDescData
 }
 
-var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_api_mesh_v1_mesh_proto_goTypes = []any{
-	(*Settings)(nil),   // 0: coxswain.mesh.v1.Settings
-	(*Telemetry)(nil),  // 1: coxswain.mesh.v1.Telemetry
-	(*PortRef)(nil),    // 2: coxswain.mesh.v1.PortRef
-	(*RoutedPort)(nil), // 3: coxswain.mesh.v1.RoutedPort
-	(*Workload)(nil),   // 4: coxswain.mesh.v1.Workload
-	(*Access)(nil),     // 5: coxswain.mesh.v1.Access
-	(*Grant)(nil),      // 6: coxswain.mesh.v1.Grant
-	(*Enrollment)(nil), // 7: coxswain.mesh.v1.Enrollment
-	(*Service)(nil),    // 8: coxswain.mesh.v1.Service
-	(*Port)(nil),       // 9: coxswain.mesh.v1.Port
-	(*Endpoint)(nil),   // 10: coxswain.mesh.v1.Endpoint
-	(*Topology)(nil),   // 11: coxswain.mesh.v1.Topology
-	(*Peer)(nil),       // 12: coxswain.mesh.v1.Peer
+	(*Settings)(nil),     // 0: coxswain.mesh.v1.Settings
+	(*Telemetry)(nil),    // 1: coxswain.mesh.v1.Telemetry
+	(*PortRef)(nil),      // 2: coxswain.mesh.v1.PortRef
+	(*RoutedPort)(nil),   // 3: coxswain.mesh.v1.RoutedPort
+	(*Workload)(nil),     // 4: coxswain.mesh.v1.Workload
+	(*Rules)(nil),        // 5: coxswain.mesh.v1.Rules
+	(*Rule)(nil),         // 6: coxswain.mesh.v1.Rule
+	(*RequestMatch)(nil), // 7: coxswain.mesh.v1.RequestMatch
+	(*Egress)(nil),       // 8: coxswain.mesh.v1.Egress
+	(*Outside)(nil),      // 9: coxswain.mesh.v1.Outside
+	(*Access)(nil),       // 10: coxswain.mesh.v1.Access
+	(*Grant)(nil),        // 11: coxswain.mesh.v1.Grant
+	(*Enrollment)(nil),   // 12: coxswain.mesh.v1.Enrollment
+	(*Service)(nil),      // 13: coxswain.mesh.v1.Service
+	(*Port)(nil),         // 14: coxswain.mesh.v1.Port
+	(*Endpoint)(nil),     // 15: coxswain.mesh.v1.Endpoint
+	(*Topology)(nil),     // 16: coxswain.mesh.v1.Topology
+	(*Peer)(nil),         // 17: coxswain.mesh.v1.Peer
 }
 var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
 	2,  // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
 	2,  // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
-	7,  // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
-	5,  // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
-	6,  // 4: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
-	9,  // 5: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
-	10, // 6: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	10, // 7: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	12, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
+	10, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
+	5,  // 4: coxswain.mesh.v1.Workload.rules:type_name -> coxswain.mesh.v1.Rules
+	5,  // 5: coxswain.mesh.v1.Workload.audit:type_name -> coxswain.mesh.v1.Rules
+	8,  // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
+	8,  // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
+	11, // 8: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
+	6,  // 9: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
+	6,  // 10: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
+	7,  // 11: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
+	9,  // 12: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
+	11, // 13: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
+	14, // 14: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
+	15, // 15: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	15, // 16: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_api_mesh_v1_mesh_proto_init() }
@@ -1292,14 +1689,14 @@ func file_api_mesh_v1_mesh_proto_init() {
 	if File_api_mesh_v1_mesh_proto != nil {
 		return
 	}
-	file_api_mesh_v1_mesh_proto_msgTypes[8].OneofWrappers = []any{}
+	file_api_mesh_v1_mesh_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_mesh_v1_mesh_proto_rawDesc), len(file_api_mesh_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

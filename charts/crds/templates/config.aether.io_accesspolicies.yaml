@@ -28,6 +28,9 @@ spec:
     - jsonPath: .status.pods.unprotected
       name: Unprotected
       type: integer
+    - jsonPath: .spec.mode
+      name: Mode
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -35,8 +38,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          AccessPolicy limits the callers of pods in the mesh. A pod that any policy selects refuses plaintext,
-          and accepts only the calls that one of those policies allows.
+          AccessPolicy limits the calls to pods in the mesh. A pod that an enforced policy selects refuses plaintext,
+          and accepts only the calls that one of its policies allows and none denies.
         properties:
           apiVersion:
             description: |-
@@ -59,7 +62,8 @@ spec:
             description: Pods to protect, and their allowed callers.
             properties:
               allow:
-                description: Calls to allow. A policy without rules allows none.
+                description: Callers to allow on whole ports. It is a short form of
+                  rules with the action Allow.
                 items:
                   description: AccessRule allows each of its callers to reach each
                     of its ports.
@@ -114,6 +118,14 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: atomic
+              mode:
+                description: |-
+                  Enforce denies calls. Audit lets them proceed, and logs and counts those that Enforce would deny. If absent,
+                  the policy is enforced.
+                enum:
+                - Enforce
+                - Audit
+                type: string
               podSelector:
                 description: Pods of the policy's namespace to protect. An empty selector,
                   {}, selects all of them.
@@ -172,11 +184,164 @@ spec:
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                 type: object
                 x-kubernetes-map-type: atomic
+              rules:
+                description: |-
+                  Calls to allow or deny. Their order does not matter, and Deny takes precedence in all policies of a pod.
+                  A policy with only Deny rules leaves other calls as they are. A policy without rules allows no call.
+                items:
+                  description: |-
+                    AccessPolicyRule matches the calls of any of its callers to any of its ports. With http or grpc, it matches only
+                    the requests that one of their entries describes.
+                  properties:
+                    action:
+                      description: Whether the matching calls are allowed or denied.
+                      enum:
+                      - Allow
+                      - Deny
+                      type: string
+                    from:
+                      description: Callers. A Deny rule without callers matches all
+                        of them.
+                      items:
+                        description: AccessSource matches callers by their identity.
+                        properties:
+                          namespace:
+                            description: Namespace of the caller, or "*" for every
+                              identity in the mesh's trust domain.
+                            maxLength: 63
+                            pattern: ^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
+                            type: string
+                          serviceAccount:
+                            description: ServiceAccount of the caller. If absent,
+                              all ServiceAccounts of the namespace match.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            type: string
+                        required:
+                        - namespace
+                        type: object
+                        x-kubernetes-validations:
+                        - message: serviceAccount requires a namespace other than
+                            *
+                          rule: self.__namespace__ != '*' || !has(self.serviceAccount)
+                      maxItems: 64
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    grpc:
+                      description: gRPC calls.
+                      items:
+                        description: GRPCAccess matches calls to one gRPC service.
+                        properties:
+                          methods:
+                            description: Methods of the service. If absent, all of
+                              them match.
+                            items:
+                              maxLength: 128
+                              pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                              type: string
+                            maxItems: 32
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: set
+                          service:
+                            description: Name of the service with its package, such
+                              as shop.v1.Cart.
+                            maxLength: 192
+                            pattern: ^[A-Za-z_][A-Za-z0-9_]*([.][A-Za-z_][A-Za-z0-9_]*)*$
+                            type: string
+                        required:
+                        - service
+                        type: object
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    http:
+                      description: HTTP requests.
+                      items:
+                        description: HTTPAccess matches the requests that have any
+                          of its methods and any of its paths.
+                        minProperties: 1
+                        properties:
+                          methods:
+                            description: Methods in upper case. If absent, all methods
+                              match.
+                            items:
+                              maxLength: 32
+                              pattern: ^[A-Z][-A-Z_]*$
+                              type: string
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: set
+                          paths:
+                            description: |-
+                              Paths without a query. A segment such as {id} matches any one segment. A final /* matches the path before it
+                              and all paths below. If absent, all paths match.
+                            items:
+                              description: AccessPath is a pattern for the path of
+                                a request.
+                              maxLength: 256
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must start with /, and have no empty segment;
+                                  {name} must be a whole segment, and * is allowed
+                                  only as a final /*
+                                rule: self != '' && self.matches('^(/([^/*{}]+|[{][A-Za-z0-9_-]+[}]))*(/[*]?)?$')
+                              - message: must have no query, and must percent-encode
+                                  all characters but letters, digits and -._~!$&()+,=:@
+                                rule: self.matches('^([-A-Za-z0-9._~!$&()+,=:@/*{}]|%[2-9A-Fa-f][0-9A-Fa-f])*$')
+                              - message: must not have the segment . or ..
+                                rule: '!self.matches(''(?i)(/|%2f)([.]|%2e){1,2}(/|%2f|$)'')'
+                            maxItems: 32
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: set
+                        type: object
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    ports:
+                      description: TCP ports of the pod, not of a Service. If absent,
+                        all ports match.
+                      items:
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                      x-kubernetes-validations:
+                      - message: port 18008 belongs to the mesh; list the ports of
+                          the application
+                        rule: '!(18008 in self)'
+                  required:
+                  - action
+                  type: object
+                  x-kubernetes-validations:
+                  - message: 'an Allow rule requires from; use namespace: ''*'' for
+                      all callers'
+                    rule: self.action != 'Allow' || has(self.from)
+                  - message: http and grpc require ports, because the mesh then parses
+                      those ports as HTTP
+                    rule: has(self.ports) || !has(self.http) && !has(self.grpc)
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: atomic
             required:
             - podSelector
             type: object
+            x-kubernetes-validations:
+            - message: 'allow cannot be combined with rules or mode; move its entries
+                to rules, with action: Allow'
+              rule: '!has(self.allow) || !has(self.rules) && !has(self.mode)'
           status:
-            description: AccessPolicyStatus is the observed state of an AccessPolicy.
+            description: AccessPolicyStatus is the observed state of an AccessPolicy
+              or an EgressPolicy.
             properties:
               conditions:
                 description: Current conditions. The types are Accepted, Protected
@@ -253,7 +418,7 @@ spec:
                     type: integer
                   unprotected:
                     description: Number of selected pods that are not in the mesh,
-                      and so accept every caller.
+                      so that the policy has no effect on them.
                     format: int32
                     type: integer
                   unprotectedPods:

@@ -66,6 +66,7 @@ var crdFiles = []string{
 	"charts/crds/templates/config.aether.io_gatewayparameters.yaml",
 	"charts/crds/templates/config.aether.io_ingressparameters.yaml",
 	"charts/crds/templates/config.aether.io_accesspolicies.yaml",
+	"charts/crds/templates/config.aether.io_egresspolicies.yaml",
 	"charts/crds/templates/config.aether.io_authpolicies.yaml",
 	"charts/crds/templates/config.aether.io_trafficpolicies.yaml",
 }
