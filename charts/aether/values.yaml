@@ -345,6 +345,9 @@ mesh:
   # HTTP is handled as HTTP. With on-demand, it is carried as TCP until a route, or a MeshConfig's access logs, traces
   # or pod metrics, need HTTP. Applications cannot trust x-forwarded-client-cert on a port that is carried as TCP.
   http: declared
+  # Default of the label aether.io/default-access on namespaces. It decides about the calls to a meshed pod for which
+  # no AccessPolicy lists the allowed calls: allow them, deny them, or audit, which allows, logs and counts them.
+  defaultAccess: allow
   # Quota for the estimated memory that one namespace's Services and their routes use on each node. Services over
   # the quota stay outside the mesh, newest first. 0 disables the quota. null means 3/8 of
   # mesh.agent.envoy.resources.limits.memory, which is 384Mi by default, or 1536Mi without that limit.

@@ -72,6 +72,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.kubeconfig, "kubeconfig", "", "cluster: path to a kubeconfig file; if empty, use the in-cluster configuration")
 	s.StringVar(&f.cluster.SharedProxySelector, "shared-proxy-selector", "app.kubernetes.io/component=shared-proxy", "cluster: labels of the shared proxy pods")
 	s.BoolVar(&f.cluster.Mesh, "mesh-enabled", false, "cluster: run the service mesh: watch pods, serve the node agents and sign SVIDs for meshed pods")
+	s.StringVar((*string)(&f.common.MeshAccess), "mesh-default-access", string(mesh.DefaultAllow), "cluster: default of the label aether.io/default-access; allow, audit or deny the calls to pods that no AccessPolicy isolates")
 	s.StringVar((*string)(&f.common.MeshHTTP), "mesh-http", string(mesh.HTTPDeclared), "cluster: default of the label aether.io/http; declared handles every Service port that declares HTTP as HTTP, and on-demand carries it as TCP until a route or telemetry needs HTTP")
 	s.StringSliceVar(&f.common.MeshExcludedRuntimeClasses, "mesh-excluded-runtime-classes", nil, "cluster: comma-separated names of the RuntimeClasses whose pods stay outside the mesh, such as those of gVisor and Kata Containers")
 	s.StringVar(&f.cluster.AgentSelector, "agent-selector", "app.kubernetes.io/component=agent", "cluster: labels of the mesh agent pods")
@@ -128,7 +129,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	for _, name := range []string{
 		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "dedicated-gateways", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
 		"discovery-port", "discovery-bootstrap-port", "inspect-port", "metrics-bind-address", "health-probe-bind-address", "leader-elect",
-		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "mesh-http", "mesh-excluded-runtime-classes", "agent-selector", "registrar-selector", "startup-taint", "metrics-enabled",
+		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "mesh-http", "mesh-default-access", "mesh-excluded-runtime-classes", "agent-selector", "registrar-selector", "startup-taint", "metrics-enabled",
 		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket", "spire-trust-domain",
 	} {
 		cmd.MarkFlagsMutuallyExclusive("directory", name)
@@ -168,6 +169,7 @@ func (f *flags) check() error {
 		}
 	}
 	rejectIf(f.caMode != caAuto && f.caMode != caExternal, "--discovery-ca-mode %q is neither %s nor %s", f.caMode, caAuto, caExternal)
+	rejectIf(!f.common.MeshAccess.IsValid(), "--mesh-default-access %q is not %s, %s or %s", f.common.MeshAccess, mesh.DefaultAllow, mesh.DefaultAudit, mesh.DefaultDeny)
 	rejectIf(!f.common.MeshHTTP.IsValid(), "--mesh-http %q is neither %s nor %s", f.common.MeshHTTP, mesh.HTTPDeclared, mesh.HTTPOnDemand)
 	rejectIf(f.cluster.DiscoveryAddress != "" && net.ParseIP(f.cluster.DiscoveryAddress) == nil, "--discovery-bind %q is not an IP address", f.cluster.DiscoveryAddress)
 	for name, address := range map[string]string{"metrics-bind-address": f.cluster.MetricsAddress, "health-probe-bind-address": f.cluster.HealthAddress, "webhook-bind-address": f.cluster.Webhook.Address} {

@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/internal/routing/accesspolicy"
+	"aether.io/aether/internal/routing/podpolicy"
 )
 
 // workload is a pod's membership in the mesh.
@@ -41,9 +41,9 @@ type meshView struct {
 	readyAgents map[string]bool              // by node; nil if unknown
 	labels      map[string]map[string]string // by namespace; a namespace is absent if unknown
 	removing    bool
-	policies    map[string][]accesspolicy.Policy // by namespace, sorted by name
-	services    map[string][]*corev1.Service     // those with a selector, by namespace, sorted by name
-	live        *meshLive                        // nil if unknown
+	policies    map[string][]podpolicy.Policy // by namespace, sorted by name
+	services    map[string][]*corev1.Service  // those with a selector, by namespace, sorted by name
+	live        *meshLive                     // nil if unknown
 }
 
 // listWorkloads lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
@@ -60,9 +60,9 @@ func listWorkloads(ctx context.Context, i *instance, namespace string, stderr io
 	} else if err != nil && !is {
 		return nil, err
 	}
-	v.policies = map[string][]accesspolicy.Policy{}
+	v.policies = map[string][]podpolicy.Policy{}
 	for _, p := range policies {
-		v.policies[p.Namespace] = append(v.policies[p.Namespace], accesspolicy.Compile(p, "")) // only the selector is used
+		v.policies[p.Namespace] = append(v.policies[p.Namespace], podpolicy.Compile(p, "", "")) // only the selector is used
 	}
 	unlisted, err := v.readServices(ctx, cluster, namespace)
 	if err != nil {

@@ -22,7 +22,8 @@ type Config struct {
 	ReleaseNamespace string // namespace whose MeshConfig all others inherit from
 	Hostname         string // name of this replica; the pod name in a cluster
 
-	MeshHTTP mesh.HTTPMode // mode of the namespaces that lack the label aether.io/http; empty means declared
+	MeshHTTP   mesh.HTTPMode      // mode of the namespaces that lack the label aether.io/http; empty means declared
+	MeshAccess mesh.DefaultAccess // default of the namespaces that lack the label aether.io/default-access; empty means allow
 
 	MeshExcludedRuntimeClasses []string // names of the RuntimeClasses whose pods stay outside the mesh
 

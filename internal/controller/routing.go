@@ -30,7 +30,7 @@ func (c *controller) setupRouting() error {
 		AccessLogPath: c.cfg.AccessLog, TrustFile: c.cfg.SystemCAFile, System: c.cfg.system(), Collector: c.collector(),
 		GatewayServices: !standalone, Standalone: standalone, SharedMemory: c.cfg.SharedProxyMemory, SharedWorkers: workers,
 		SharedListeners: c.cfg.SharedProxyListeners, SharedCertificates: c.cfg.SharedProxyCertificates, SharedOnly: c.cfg.sharedOnly(),
-		Mesh: c.cfg.mesh(), MeshMemory: c.cfg.MeshMemory, MeshHTTP: c.cfg.MeshHTTP, TrustDomain: c.cfg.meshTrustDomain(), Namespaces: c.cfg.namespaces(),
+		Mesh: c.cfg.mesh(), MeshMemory: c.cfg.MeshMemory, MeshHTTP: c.cfg.MeshHTTP, MeshAccess: c.cfg.MeshAccess, TrustDomain: c.cfg.meshTrustDomain(), Namespaces: c.cfg.namespaces(),
 		MeshExcludedRuntimeClasses: c.cfg.MeshExcludedRuntimeClasses,
 	})
 	if err != nil {

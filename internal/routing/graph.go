@@ -73,6 +73,8 @@ type Config struct {
 	MeshMemory int64
 	// MeshHTTP is the mode of the namespaces that lack [mesh.HTTPLabel]. Empty means [mesh.HTTPDeclared].
 	MeshHTTP mesh.HTTPMode
+	// MeshAccess is the default of the namespaces that lack [mesh.DefaultAccessLabel]. Empty means [mesh.DefaultAllow].
+	MeshAccess mesh.DefaultAccess
 	// MeshExcludedRuntimeClasses names the RuntimeClasses whose pods stay outside the mesh.
 	MeshExcludedRuntimeClasses []string
 	// TrustDomain is the SPIFFE trust domain of pod identities. Mesh requires it.
@@ -190,6 +192,7 @@ func New(c Config) (*Graph, error) {
 			Mesh:               c.Mesh,
 			MeshMemory:         c.MeshMemory,
 			MeshHTTP:           c.MeshHTTP,
+			MeshAccess:         c.MeshAccess,
 
 			MeshExcludedRuntimeClasses: c.MeshExcludedRuntimeClasses,
 			TrustDomain:                c.TrustDomain,

@@ -103,15 +103,14 @@ func describeKinds() []object.Descriptor {
 	listenerSet := describe[gatewayv1.ListenerSet](object.ListenerSet, object.GatewayResource("listenersets"))
 	listenerSet.Credentials = credential.OfListenerSet
 	listenerSet.Optional = true // added in Gateway API v1.5
-	access := describe[configv1.AccessPolicy](object.AccessPolicy, own("accesspolicies"))
-	access.Optional = true // the CRD chart may be older than the controller
 
 	list := []object.Descriptor{
 		describe[corev1.Namespace](object.Namespace, core("namespaces")),
 		describe[gatewayv1.GatewayClass](object.GatewayClass, object.GatewayResource("gatewayclasses")),
 		parameters,
 		describe[configv1.MeshConfig](object.MeshConfig, own("meshconfigs")),
-		access,
+		podPolicy(object.AccessPolicy, own("accesspolicies"), func(p *configv1.AccessPolicy) *configv1.AccessPolicyStatus { return &p.Status }),
+		podPolicy(object.EgressPolicy, own("egresspolicies"), func(p *configv1.EgressPolicy) *configv1.AccessPolicyStatus { return &p.Status }),
 		grant,
 		describe[corev1.Secret](object.Secret, core("secrets")),
 		describe[corev1.ConfigMap](object.ConfigMap, core("configmaps")),
@@ -139,6 +138,17 @@ func ingressKinds() []object.Descriptor {
 	ingresses := describe[networkingv1.Ingress](object.Ingress, networking("ingresses"))
 	ingresses.Credentials = ingress.Credentials
 	return []object.Descriptor{parameters, describe[networkingv1.IngressClass](object.IngressClass, networking("ingressclasses")), ingresses}
+}
+
+// podPolicy describes a kind that selects pods. It is optional, because the CRD chart may be older than the controller.
+func podPolicy[T any, P interface {
+	*T
+	object.Object
+}](kind object.Kind, resource schema.GroupVersionResource, status func(P) *configv1.AccessPolicyStatus) object.Descriptor {
+	d := describe[T, P](kind, resource)
+	d.Optional, d.FailClosed = true, true
+	d.PodPolicyStatus = func(o object.Object) *configv1.AccessPolicyStatus { return status(o.(P)) }
+	return d
 }
 
 func describe[T any, P interface {

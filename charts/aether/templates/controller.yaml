@@ -73,6 +73,9 @@ spec:
             {{- end }}
             {{- if include "aether.mesh" . }}
             - --mesh-memory={{ include "aether.meshMemory" . }}
+            {{- with .Values.mesh.defaultAccess }}
+            - --mesh-default-access={{ . }}
+            {{- end }}
             {{- with .Values.mesh.http }}
             - --mesh-http={{ . }}
             {{- end }}

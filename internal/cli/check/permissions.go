@@ -124,7 +124,7 @@ func ownNamespacePermissions(s settings) []permission {
 func watchedPermissions(s settings, namespace string) []permission {
 	r := rules{account: s.account, namespace: namespace}
 	for _, d := range routing.Kinds() {
-		if s.legacy && (d.IsRoute() && d.Optional || routing.IsRoutePolicy(d.Kind) || d.Kind == object.AccessPolicy) { // the released version does not read them
+		if s.legacy && (d.IsRoute() && d.Optional || routing.IsRoutePolicy(d.Kind) || d.SelectsPods()) { // the released version does not read them
 			continue
 		}
 		if s.withoutIngress && (d.Kind == object.Ingress || d.Kind == object.IngressParameters) {
@@ -134,7 +134,7 @@ func watchedPermissions(s settings, namespace string) []permission {
 		if d.Kind.Namespaced() {
 			r.allow("list watch", resource)
 		}
-		if d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.Gateway, object.ListenerSet, object.MeshConfig, object.AccessPolicy, object.Ingress}, d.Kind) {
+		if d.IsRoute() || d.IsPolicy() || d.SelectsPods() || slices.Contains([]object.Kind{object.Gateway, object.ListenerSet, object.MeshConfig, object.Ingress}, d.Kind) {
 			r.allow("update", resource+"/status")
 		}
 	}

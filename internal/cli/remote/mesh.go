@@ -18,10 +18,11 @@ import (
 // specs, so they need neither port forwarding nor a working controller.
 type Settings struct {
 	MeshEnabled bool
-	MeshDomain  string        // empty if no registrar pod exists
-	TrustDomain string        // the trust domain in the SPIFFE IDs of meshed pods
-	MeshHTTP    mesh.HTTPMode // the mode of namespaces without the label
-	Watched     []string      // empty means all namespaces
+	MeshDomain  string             // empty if no registrar pod exists
+	TrustDomain string             // the trust domain in the SPIFFE IDs of meshed pods
+	MeshHTTP    mesh.HTTPMode      // the mode of namespaces without the label
+	MeshAccess  mesh.DefaultAccess // the default of namespaces without the label
+	Watched     []string           // empty means all namespaces
 
 	ExcludedRuntimeClasses []string // the RuntimeClasses whose pods stay outside the mesh
 
@@ -60,6 +61,7 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 	s.SharedMemory = FlagValue(controller, "--shared-proxy-memory")
 	s.SharedListeners = FlagValue(controller, "--shared-proxy-listeners")
 	s.SharedCertificates = FlagValue(controller, "--shared-proxy-certificates")
+	s.MeshAccess = cmp.Or(mesh.DefaultAccess(FlagValue(controller, "--mesh-default-access")), mesh.DefaultAllow)
 	s.MeshHTTP = cmp.Or(mesh.HTTPMode(FlagValue(controller, "--mesh-http")), mesh.HTTPDeclared)
 	s.MeshMemory = FlagValue(controller, "--mesh-memory")
 	if !s.MeshEnabled {

@@ -92,7 +92,7 @@ func (in *inputs) compute(proxies Observer, now time.Time) (*Document, phase) {
 		d.Status, p = next, o.phase
 	case *configv1.AccessPolicyStatus:
 		next := v.DeepCopy()
-		d.Status, p = next, in.observeAccessPolicy(proxies, &next.Conditions)
+		d.Status, p = next, in.observePodPolicy(proxies, &next.Conditions)
 	case *gatewayv1.GatewayClassStatus:
 		d.Status = v.DeepCopy()
 	case *gatewayv1.PolicyStatus:

@@ -8,6 +8,7 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	filev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/file/v3"
 	celv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/filters/cel/v3"
+	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/protobuf/types/known/structpb"
 
@@ -22,6 +23,9 @@ func statPrefix(table string) string { return strings.ReplaceAll(table, ".", "_"
 func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 	var p wire.Packer
 	var logs []*accesslogv3.AccessLog
+	count := func(filter *accesslogv3.AccessLogFilter, m *statsv3.Config) {
+		logs = append(logs, logger(&p, "envoy.access_loggers.stats", filter, m))
+	}
 	switch {
 	case t.collector:
 		logs = append(logs, logger(&p, "envoy.access_loggers.open_telemetry", t.logFilter(&p), t.otlpLog(&p)))
@@ -29,13 +33,27 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 		logs = append(logs, logger(&p, "envoy.access_loggers.file", t.logFilter(&p), t.fileLog()))
 	}
 	if len(t.podTags) > 0 {
-		logs = append(logs, logger(&p, "envoy.access_loggers.stats", percent(PodStats+t.key, 0), t.podStats()))
+		count(t.atEnd(percent(PodStats+t.key, 0)), t.podStats())
 	}
 	if t.denied != nil {
-		logs = append(logs, logger(&p, "envoy.access_loggers.stats", t.denied, t.denialStats()))
+		count(t.denied, t.denialStats("denied_total"))
 	}
-	logs = t.live.appendLoggers(&p, logs, t.tcp)
+	if t.audited != nil {
+		count(t.audited, t.denialStats("audited_total"))
+	}
+	if len(t.streamTags) > 0 {
+		count(logType(connected, false), openStreams(t.streamTags))
+	}
+	logs = append(logs, t.live.loggers(&p, t.tcp)...)
 	return logs, p.Err()
+}
+
+// atEnd limits a filter to the last entry of a connection, if its proxy also logs when it has connected.
+func (t telemetry) atEnd(filter *accesslogv3.AccessLogFilter) *accesslogv3.AccessLogFilter {
+	if t.tcp && (t.live.caller != nil || t.inbound) {
+		return all(logType(connected, true), filter)
+	}
+	return filter
 }
 
 func logger(p *wire.Packer, name string, filter *accesslogv3.AccessLogFilter, m wire.Message) *accesslogv3.AccessLog {
@@ -57,7 +75,7 @@ func (t telemetry) fileLog() *filev3.FileAccessLog {
 
 // logFilter selects all failures and a sample of the other requests or connections, while logging is
 // enabled. Any response flag is a failure. So is a denial, a status of 500 or above, or a gRPC status that
-// the OpenTelemetry conventions classify as a server error.
+// the OpenTelemetry conventions classify as a server error. Audited calls are logged even while logging is disabled.
 func (t telemetry) logFilter(p *wire.Packer) *accesslogv3.AccessLogFilter {
 	flagged := responseFlag()
 	failures := []*accesslogv3.AccessLogFilter{flagged}
@@ -69,7 +87,11 @@ func (t telemetry) logFilter(p *wire.Packer) *accesslogv3.AccessLogFilter {
 	if t.denied != nil {
 		failures = append(failures, t.denied)
 	}
-	return all(percent(AccessLogEnabled+t.key, 0), anyOf(append(failures, percent(AccessLogSuccess+t.key, 100))...))
+	sampled := t.atEnd(all(percent(AccessLogEnabled+t.key, 0), anyOf(append(failures, percent(AccessLogSuccess+t.key, 100))...)))
+	if t.audited != nil {
+		return anyOf(sampled, t.audited)
+	}
+	return sampled
 }
 
 // grpcResponse is a CEL expression that matches responses with a gRPC content type, including Envoy's

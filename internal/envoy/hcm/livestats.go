@@ -48,6 +48,9 @@ const (
 	MaxLiveHistograms = 2000
 )
 
+// The types of the log entries of a TCP connection.
+const connected, closed = logv3.AccessLogType_TcpUpstreamConnected, logv3.AccessLogType_TcpConnectionEnd
+
 // liveTags describes the caller's side of a listener. The zero value disables the metrics.
 type liveTags struct {
 	caller, mesh, plain *statsv3.Config_Tag
@@ -105,7 +108,6 @@ func (l liveTags) requestLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
 // connectionLoggers returns the loggers of a TCP proxy, which must also log when it has connected. The
 // gauge is always on, because it would otherwise miss the pooled connections that are already open.
 func (l liveTags) connectionLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
-	const connected, closed = logv3.AccessLogType_TcpUpstreamConnected, logv3.AccessLogType_TcpConnectionEnd
 	flow := append(l.security(), l.caller, tag(TagCluster, "%UPSTREAM_CLUSTER%"), tag(TagPeer, "%UPSTREAM_PEER_URI_SAN%"))
 	// UF is omitted, because it remains set after a successful retry.
 	neverConnected := responseFlag("URX", "UH", "UO", "NC", "NR")
@@ -114,27 +116,28 @@ func (l liveTags) connectionLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
 			Stat:       &statsv3.Config_Stat{Name: LiveConnects, Tags: slices.Concat(flow, []*statsv3.Config_Tag{tag(TagEvent, "%ACCESS_LOG_TYPE%")})},
 			ValueFixed: wrapperspb.UInt64(1),
 		}}}),
-		// Envoy subtracts when it destroys the connection. Passing it the closing entry as well would make it
-		// log an error for each connection that was never established.
-		liveLogger(p, logType(connected, false), &statsv3.Config{Gauges: []*statsv3.Config_Gauge{{
-			Stat: &statsv3.Config_Stat{Name: LiveOpen, Tags: flow}, ValueFixed: wrapperspb.UInt64(1),
-			AddSubtract: &statsv3.Config_Gauge_PairedAddSubtract{AddLogType: connected, SubLogType: closed},
-		}}}),
+		liveLogger(p, logType(connected, false), openGauge(LiveOpen, flow)),
 	}
 }
 
-// appendLoggers adds the loggers for the metrics to those of a listener.
-func (l liveTags) appendLoggers(p *wire.Packer, logs []*accesslogv3.AccessLog, tcp bool) []*accesslogv3.AccessLog {
+// openGauge counts open connections. Its logger must get only their first entry. Envoy subtracts when it destroys
+// the connection, and would otherwise log an error for each connection that was never established.
+func openGauge(name string, tags []*statsv3.Config_Tag) *statsv3.Config {
+	return &statsv3.Config{Gauges: []*statsv3.Config_Gauge{{
+		Stat: &statsv3.Config_Stat{Name: name, Tags: tags}, ValueFixed: wrapperspb.UInt64(1),
+		AddSubtract: &statsv3.Config_Gauge_PairedAddSubtract{AddLogType: connected, SubLogType: closed},
+	}}}
+}
+
+// loggers returns the loggers for the metrics.
+func (l liveTags) loggers(p *wire.Packer, tcp bool) []*accesslogv3.AccessLog {
 	switch {
 	case l.caller == nil:
-		return logs
-	case !tcp:
-		return append(logs, l.requestLoggers(p)...)
+		return nil
+	case tcp:
+		return l.connectionLoggers(p)
 	}
-	for _, other := range logs { // these record a connection once, when it closes
-		other.Filter = all(logType(logv3.AccessLogType_TcpUpstreamConnected, true), other.GetFilter())
-	}
-	return append(logs, l.connectionLoggers(p)...)
+	return l.requestLoggers(p)
 }
 
 // logType selects the log entries of one type, or with exclude those of all other types.

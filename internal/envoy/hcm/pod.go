@@ -38,6 +38,8 @@ type Pod struct {
 	Relayed         bool   // inbound only: the connection has no TLS, because it comes through the pod's relay
 	Scope           string // inbound HTTP only: the name of the scope with [Pod.InboundRoutes]
 	Decision        string // inbound TCP only: Allowed, Denied, or empty if no AccessPolicy selects the pod
+	Audited         bool   // inbound TCP only: policies in audit mode would deny the connections
+	Chain           string // inbound TCP only: the filter chain under which OpenStreams counts the connections; empty omits them
 	AccessLog       string // path of the JSON Lines access log; empty disables the file logger
 	Collector       bool   // export access logs and traces to wire.CollectorCluster
 
@@ -52,8 +54,7 @@ func (p Pod) Direction() string {
 	return "outbound"
 }
 
-// ConnectionLogs returns the access loggers for a TCP proxy. An outbound one must also log when it has
-// connected.
+// ConnectionLogs returns the access loggers for a TCP proxy. The proxy must also log when it has connected.
 func (p Pod) ConnectionLogs() ([]*accesslogv3.AccessLog, error) {
 	return p.telemetry(true).accessLogs()
 }

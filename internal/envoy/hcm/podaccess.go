@@ -1,13 +1,9 @@
 package hcm
 
 import (
-	"strconv"
-
 	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
-	rbacconfigv3 "github.com/envoyproxy/go-control-plane/envoy/config/rbac/v3"
 	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
-	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/rbac/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
@@ -26,16 +22,39 @@ const (
 	Denied  = "denied"
 )
 
+// The values of the access log fields access_rule and access_audit_rule if no rule of a policy has a name for the case.
 const (
-	// accessFilter enforces AccessPolicies. Its rules are in the pod's route scope, so a change applies to
-	// the next request and closes no connection. The scope of a pod without a policy disables the filter.
+	WholePort     = "whole-port"     // the caller may send every request to the port
+	OtherRequests = "other-requests" // it may send only other requests
+	NoRule        = "none"           // it may send none
+)
+
+// ClientUpgradeHeader holds the client's Upgrade header while the AccessPolicies are checked.
+const ClientUpgradeHeader = savedPrefix + "upgrade"
+
+// OpenStreams is the gauge, under LivePrefix, of the inbound TCP connections of a node's pods. It has TagPeer for
+// the caller, and these tags.
+const (
+	OpenStreams = "inbound_streams"
+
+	TagNamespace = "namespace"
+	TagPod       = "pod"
+	TagChain     = "chain"
+	TagPort      = "port"
+
+	MaxOpenStreams = 10000 // series in one Envoy
+)
+
+const (
+	// accessFilter enforces AccessPolicies. The scope of a pod without a policy disables it.
 	accessFilter = "aether.access"
 
-	// The dynamic metadata in which the RBAC filter reports its decision.
-	rbacMetadata = "envoy.filters.http.rbac"
-	rbacResult   = "enforced_engine_result"
+	// The dynamic metadata in which the RBAC filter reports its decisions.
+	rbacMetadata           = "envoy.filters.http.rbac"
+	rbacResult, rbacRule   = "enforced_engine_result", "enforced_effective_policy_id"
+	auditResult, auditRule = "shadow_engine_result", "shadow_effective_policy_id"
 
-	maxDenialSeries = 200 // per pod and protocol
+	maxDenialSeries = 200 // per pod, protocol and metric
 )
 
 // PrincipalMatcher matches the SPIFFE IDs that a grant allows.
@@ -46,42 +65,15 @@ func PrincipalMatcher(g mesh.Grant) *matcherv3.StringMatcher {
 	return wire.String(g.Principal, false)
 }
 
-// accessRules allows the requests that match a grant. Each principal has one policy for connections with
-// mutual TLS, whose SNI is the port that Envoy dials, and one for relayed connections.
-func accessRules(grants []mesh.Grant) *rbacv3.RBACPerRoute {
-	policies := map[string]*rbacconfigv3.Policy{}
-	for _, g := range grants {
-		allow := func(name string, caller *rbacconfigv3.Principal, port *rbacconfigv3.Permission) {
-			if g.Port == 0 {
-				port = &rbacconfigv3.Permission{Rule: &rbacconfigv3.Permission_Any{Any: true}}
-			}
-			if policies[name] == nil {
-				policies[name] = &rbacconfigv3.Policy{Principals: []*rbacconfigv3.Principal{caller}}
-			}
-			policies[name].Permissions = append(policies[name].Permissions, port)
-		}
-		allow(g.Principal,
-			&rbacconfigv3.Principal{Identifier: &rbacconfigv3.Principal_Authenticated_{
-				Authenticated: &rbacconfigv3.Principal_Authenticated{PrincipalName: PrincipalMatcher(g)},
-			}},
-			&rbacconfigv3.Permission{Rule: &rbacconfigv3.Permission_RequestedServerName{RequestedServerName: wire.String(strconv.Itoa(int(g.Port)), false)}})
-		allow(g.Principal+" relayed",
-			&rbacconfigv3.Principal{Identifier: &rbacconfigv3.Principal_FilterState{FilterState: &matcherv3.FilterStateMatcher{
-				Key: CallerKey, Matcher: &matcherv3.FilterStateMatcher_StringMatch{StringMatch: PrincipalMatcher(g)},
-			}}},
-			&rbacconfigv3.Permission{Rule: &rbacconfigv3.Permission_DestinationPort{DestinationPort: g.Port}})
-	}
-	return &rbacv3.RBACPerRoute{Rbac: &rbacv3.RBAC{Rules: &rbacconfigv3.RBAC{Action: rbacconfigv3.RBAC_ALLOW, Policies: policies}}}
-}
-
-// deniedRequest selects the requests that accessFilter denied, and not the application's own 403 responses.
-func deniedRequest() *accesslogv3.AccessLogFilter {
+// decided selects the requests for which accessFilter has reported a result. It is not fooled by the
+// application's own 403 responses.
+func decided(key, result string, orUndecided bool) *accesslogv3.AccessLogFilter {
 	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_MetadataFilter{MetadataFilter: &accesslogv3.MetadataFilter{
-		MatchIfKeyNotFound: wrapperspb.Bool(false),
+		MatchIfKeyNotFound: wrapperspb.Bool(orUndecided),
 		Matcher: &matcherv3.MetadataMatcher{
 			Filter: rbacMetadata,
-			Path:   []*matcherv3.MetadataMatcher_PathSegment{{Segment: &matcherv3.MetadataMatcher_PathSegment_Key{Key: rbacResult}}},
-			Value:  &matcherv3.ValueMatcher{MatchPattern: &matcherv3.ValueMatcher_StringMatch{StringMatch: wire.String(Denied, false)}},
+			Path:   []*matcherv3.MetadataMatcher_PathSegment{{Segment: &matcherv3.MetadataMatcher_PathSegment_Key{Key: key}}},
+			Value:  &matcherv3.ValueMatcher{MatchPattern: &matcherv3.ValueMatcher_StringMatch{StringMatch: wire.String(result, false)}},
 		},
 	}}}
 }
@@ -89,29 +81,45 @@ func deniedRequest() *accesslogv3.AccessLogFilter {
 // denialReply replaces the body of a denial with one that names the caller and the port. The filter sets
 // its metadata only after the reply. Envoy's only other 403 is for CONNECT, which has no path.
 func (p Pod) denialReply() *hcmv3.ResponseMapper {
-	text := "no AccessPolicy in namespace " + p.Namespace + " allows " + p.caller().identity + " to call port " + p.caller().port + " of this pod"
+	text := "no AccessPolicy in namespace " + p.Namespace + " allows " + p.caller().identity + " to call port " + p.caller().port + " of this " +
+		"%CEL(response.code_details.endsWith('[" + NoRule + "]') ? 'pod' : response.code_details.endsWith('[" + OtherRequests + "]') ? " +
+		"'pod with this request' : 'pod, because a Deny rule matches the call')%"
 	denial := all(status(accesslogv3.ComparisonFilter_EQ, 403, "aether.local_reply.denied"), headerMatches(":path", ".+"))
 	return &hcmv3.ResponseMapper{Filter: denial, BodyFormatOverride: &corev3.SubstitutionFormatString{
 		Format: &corev3.SubstitutionFormatString_TextFormatSource{TextFormatSource: wire.Text(text)},
 	}}
 }
 
-// addAccess adds the decision of the AccessPolicies to the access log of the inbound side, and counts denials.
+// addAccess adds the decisions of the AccessPolicies to the access log of the inbound side, and counts denials.
 func (p Pod) addAccess(t *telemetry) {
-	protocol, decision := "http", "%DYNAMIC_METADATA("+rbacMetadata+":"+rbacResult+")%"
-	switch {
-	case !t.tcp:
-		t.denied = deniedRequest()
-	case p.Decision == Denied:
+	t.add("destination_port", "aether.destination.port", p.caller().port)
+	add := func(field, format string) {
+		if format != "" {
+			t.add(field, "aether."+field, format)
+		}
+	}
+	protocol := "tcp"
+	if t.tcp {
+		add("access_policy", p.Decision)
+	} else {
+		protocol, t.denied, t.audited = "http", decided(rbacResult, Denied, false), all(decided(auditResult, Denied, false), decided(rbacResult, Allowed, true))
+		for field, key := range map[string]string{"access_policy": rbacResult, "access_rule": rbacRule, "access_audit": auditResult, "access_audit_rule": auditRule} {
+			add(field, "%DYNAMIC_METADATA("+rbacMetadata+":"+key+")%")
+		}
+	}
+	if p.Decision == Denied {
 		// The proxy looks for its missing cluster only after the handshake, so a failed handshake is no denial.
 		const noCluster = "NC"
-		protocol, decision, t.denied = "tcp", Denied, responseFlag(noCluster)
-	default:
-		decision = p.Decision
+		t.denied = responseFlag(noCluster)
 	}
-	t.add("destination_port", "aether.destination.port", p.caller().port)
-	if decision != "" {
-		t.add("access_policy", "aether.access_policy", decision)
+	if p.Audited { // a pooled connection may stay open for the whole audit
+		add("access_audit", Denied)
+		t.audited = logType(connected, false)
+	}
+	if p.Chain != "" {
+		t.streamTags = []*statsv3.Config_Tag{
+			tag(TagNamespace, p.Namespace), tag(TagPod, p.Name), tag(TagChain, p.Chain), tag(TagPeer, p.caller().identity), tag(TagPort, p.caller().port),
+		}
 	}
 	t.denialTags = []*statsv3.Config_Tag{
 		{Name: "source_identity", ValueFormat: p.caller().identity},
@@ -122,12 +130,19 @@ func (p Pod) addAccess(t *telemetry) {
 	}
 }
 
-// denialStats returns a logger that counts denials by caller.
-func (t telemetry) denialStats() *statsv3.Config {
+// denialStats returns a logger that counts calls by caller.
+func (t telemetry) denialStats(name string) *statsv3.Config {
 	return &statsv3.Config{
 		StatsScope: &typev3.Scope{Prefix: AccessStatsPrefix, EnableEviction: true, MaxCounters: wrapperspb.UInt32(maxDenialSeries)},
 		Counters: []*statsv3.Config_Counter{{
-			Stat: &statsv3.Config_Stat{Name: "denied_total", Tags: t.denialTags}, ValueFixed: wrapperspb.UInt64(1),
+			Stat: &statsv3.Config_Stat{Name: name, Tags: t.denialTags}, ValueFixed: wrapperspb.UInt64(1),
 		}},
 	}
+}
+
+// openStreams returns the logger of OpenStreams. Its limit is separate from that of the other live metrics.
+func openStreams(tags []*statsv3.Config_Tag) *statsv3.Config {
+	m := openGauge(OpenStreams, tags)
+	m.StatsScope = &typev3.Scope{Prefix: LivePrefix, SharingName: OpenStreams, EnableEviction: true, MaxGauges: wrapperspb.UInt32(MaxOpenStreams)}
+	return m
 }

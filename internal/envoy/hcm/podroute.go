@@ -10,9 +10,9 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
-// InboundRoutes sends every request that access allows to the application. The application's responses lose
+// InboundRoutes sends every request that the rules of accessFilter allow to the application. The application's responses lose
 // RetriableHeader, because a caller would otherwise repeat a request that was processed.
-func (p Pod) InboundRoutes(pack *wire.Packer, access *mesh.Access, strict bool) *routev3.RouteConfiguration {
+func (p Pod) InboundRoutes(pack *wire.Packer, rules wire.Message, strict bool) *routev3.RouteConfiguration {
 	routes := []*routev3.Route{{Name: untracedRoute, Match: matchAll()}}
 	if p.Collector {
 		routes = samplingRoutes(pack, p.Namespace, true)
@@ -27,10 +27,6 @@ func (p Pod) InboundRoutes(pack *wire.Packer, access *mesh.Access, strict bool) 
 		)}}
 	}
 	config := MeshRoutes(p.Scope, append(routes, tunnel)...)
-	var rules wire.Message = &routev3.FilterConfig{Disabled: true}
-	if access.IsRestricted() {
-		rules = accessRules(access.Grants)
-	}
 	config.TypedPerFilterConfig = map[string]*anypb.Any{accessFilter: pack.Pack(rules)}
 	config.RequestHeadersToRemove = append(config.RequestHeadersToRemove, unsampledHeader)
 	config.ResponseHeadersToRemove = []string{mesh.RetriableHeader}

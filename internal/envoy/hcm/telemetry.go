@@ -29,6 +29,8 @@ type telemetry struct {
 	live       liveTags
 
 	denied     *accesslogv3.AccessLogFilter // selects the denials of AccessPolicies; nil if there can be none
+	audited    *accesslogv3.AccessLogFilter // selects the calls that audit mode would deny; nil if there can be none
+	streamTags []*statsv3.Config_Tag        // none disables OpenStreams
 	denialTags []*statsv3.Config_Tag
 }
 

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	rbacconfigv3 "github.com/envoyproxy/go-control-plane/envoy/config/rbac/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/rbac/v3"
+	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/set_filter_state/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
 	fractionv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/input_matchers/runtime_fraction/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
@@ -22,8 +22,8 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
-// Each grant has its own TCP filter chain, whose TLS settings accept only the grant's principal. Envoy
-// drains only the chains that change, so the connections of other grants continue (ADR 0053).
+// Each stream has its own TCP filter chain, whose TLS settings accept only the stream's principal. Envoy
+// drains only the chains that change, so the connections of other streams continue (ADR 0053).
 //
 // Envoy selects a chain before the handshake reveals the caller. The caller therefore offers a hint for
 // each of its principals in ALPN. A false hint selects a chain that refuses the caller's certificate.
@@ -38,42 +38,93 @@ func (p Pod) offerHints() *valuev3.FilterStateValue {
 	return wire.FilterState(applicationProtocolsKey, "", strings.Join(mesh.StreamALPN(p.Identity), ","))
 }
 
-func grantChain(g mesh.Grant) string { return fmt.Sprintf("%s/%d", mesh.Hint(g.Principal), g.Port) }
+// callInputs tells a matcher the caller and the port of a call.
+type callInputs struct {
+	isCaller func(principal string) *predicate
+	port     *input
+}
 
-// chainGrants returns the grants that have a filter chain.
-func (p Pod) chainGrants() []mesh.Grant {
-	if p.Access == nil {
-		return nil
+// byIdentity compares principals with an input that holds the caller's SPIFFE ID.
+func byIdentity(identity, port *input) callInputs {
+	return callInputs{port: port, isCaller: func(principal string) *predicate {
+		if (mesh.Grant{Principal: principal}).IsPrefix() {
+			return matches(identity, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: principal}})
+		}
+		return matches(identity, exact(principal))
+	}}
+}
+
+func (in callInputs) isPort(port uint32) *predicate { return isPort(in.port, port) }
+
+func (in callInputs) grant(g mesh.Grant) *predicate {
+	if g.Port == 0 {
+		return in.isCaller(g.Principal)
 	}
-	return slices.Concat(p.Access.Grants, p.Access.Former)
+	return allOf(in.isPort(g.Port), in.isCaller(g.Principal))
+}
+
+func (in callInputs) anyGrant(grants []mesh.Grant) *predicate {
+	return anyOf(each(grants, in.grant)...)
 }
 
 // chainFunc returns a filter chain for the given callers.
 type chainFunc func(name string, callers mesh.Grant, filters ...*listenerv3.Filter) *listenerv3.FilterChain
 
-// tcpChains returns a chain for each grant, and one for all other callers.
+// tcpChains returns a chain for each stream, and one for denied callers.
 func (p Pod) tcpChains(b *builder, side hcm.Pod, chain chainFunc) []*listenerv3.FilterChain {
 	var chains []*listenerv3.FilterChain
-	for _, g := range p.chainGrants() {
-		chains = append(chains, chain(grantChain(g), g, p.gate(b, grantChain(g)), inboundProxy(b, side, hcm.ApplicationCluster, hcm.Allowed)))
+	for _, s := range p.Access.Streams() {
+		callers := s.Grant
+		side.Chain, side.Audited, side.Decision = s.Chain(), s.Audited, hcm.Allowed
+		if s.Principal == "" {
+			callers, side.Decision = p.anyCaller(b), ""
+		}
+		filters := []*listenerv3.Filter{p.gate(b, s.Chain()), inboundProxy(b, side, hcm.ApplicationCluster)}
+		if len(s.Except) > 0 && !side.Relayed {
+			filters = slices.Insert(filters, 0, refuse(b, s.Except))
+		}
+		chains = append(chains, chain(s.Chain(), callers, filters...))
 	}
 	if p.Access.IsRestricted() { // this chain completes the handshake, so that the denial names the caller
-		return append(chains, chain(deniedChain, p.anyCaller(b), inboundProxy(b, side, noCluster, hcm.Denied)))
+		side.Chain, side.Audited, side.Decision = "", false, hcm.Denied
+		chains = append(chains, chain(deniedChain, p.anyCaller(b), inboundProxy(b, side, noCluster)))
 	}
-	return append(chains, chain(tcpChain, p.anyCaller(b), p.gate(b, tcpChain), inboundProxy(b, side, hcm.ApplicationCluster, "")))
+	return chains
+}
+
+// refuse returns a filter that keeps Envoy from dialing the application for denied callers. Such a caller
+// reaches the chain of a wider principal only if it withholds a hint.
+func refuse(b *builder, denied []mesh.Grant) *listenerv3.Filter {
+	const caller, port = "connection.uri_san_peer_certificate", "connection.requested_server_name"
+	var terms []string
+	for _, g := range denied {
+		term := fmt.Sprintf("%s == '%s'", caller, g.Principal)
+		if g.IsPrefix() {
+			term = fmt.Sprintf("%s.startsWith('%s')", caller, g.Principal)
+		}
+		if g.Port != 0 {
+			term += fmt.Sprintf(" && %s == '%d'", port, g.Port)
+		}
+		terms = append(terms, term)
+	}
+	cluster := fmt.Sprintf("%%CEL(true in [%s] ? '%s' : '%s')%%", strings.Join(terms, ", "), noCluster, hcm.ApplicationCluster)
+	return b.Filter(setStateFilter, &statev3.Config{OnDownstreamTlsHandshake: []*valuev3.FilterStateValue{wire.FilterState(clusterKey, "", cluster)}})
 }
 
 // selectStream returns a matcher that applies rules, and selects one of the tcpChains if none matches.
-func (p Pod) selectStream(b *builder, rules []*rule, port *xdscorev3.TypedExtensionConfig, from func(mesh.Grant) *predicate) *matchv3.Matcher {
-	others := tcpChain
+func (p Pod) selectStream(b *builder, rules []*rule, in callInputs) *matchv3.Matcher {
+	others := mesh.OpenChain
 	if p.Access.IsRestricted() {
 		others = deniedChain
-		for _, g := range narrowestFirst(p.Access.Grants) {
-			when := from(g)
-			if g.Port != 0 {
-				when = both(isPort(port, g.Port), when)
-			}
-			rules = append(rules, b.rule(when, grantChain(g)))
+	}
+	for _, s := range narrowestFirst(p.Access) {
+		switch {
+		case s.Principal == "":
+			others = s.Chain()
+		case len(s.Except) > 0:
+			rules = append(rules, b.rule(allOf(in.grant(s.Grant), not(in.anyGrant(s.Except))), s.Chain()))
+		default:
+			rules = append(rules, b.rule(in.grant(s.Grant), s.Chain()))
 		}
 	}
 	m := matcherList(rules...)
@@ -81,25 +132,32 @@ func (p Pod) selectStream(b *builder, rules []*rule, port *xdscorev3.TypedExtens
 	return m
 }
 
-// narrowestFirst orders grants so that a connection belongs to the narrowest one that allows it. Removing
-// a wider grant then does not end the connection.
-func narrowestFirst(grants []mesh.Grant) []mesh.Grant {
-	return slices.SortedFunc(slices.Values(grants), func(a, b mesh.Grant) int {
+// narrowestFirst orders the current streams so that a connection belongs to the narrowest one that allows it.
+// Removing a wider grant then does not end the connection. It is audited only if no other stream admits it.
+func narrowestFirst(a *mesh.Access) []mesh.Stream {
+	if a == nil {
+		return nil
+	}
+	audited := map[bool]int{true: 1}
+	return slices.SortedFunc(slices.Values(a.Grants), func(a, b mesh.Stream) int {
 		// A principal is longer than its prefixes, and port 0 means all ports.
-		return cmp.Or(cmp.Compare(len(b.Principal), len(a.Principal)), cmp.Compare(b.Port, a.Port), a.Compare(b))
+		return cmp.Or(cmp.Compare(audited[a.Audited], audited[b.Audited]), cmp.Compare(len(b.Principal), len(a.Principal)), cmp.Compare(b.Port, a.Port), a.Compare(b.Grant))
 	})
 }
 
 func (p Pod) gateKey(chain string) string { return "aether.access." + p.Sandbox + "." + chain }
 
-// setGates adds the runtime keys of the pod's gates. The gate of tcpChain is open by default, and that of
-// a grant is closed by default, so a grant that is gone needs no key.
+// setGates adds the runtime keys of the pod's gates. The gate of the open chain is open by default, and all
+// others are closed by default, so a stream that is gone needs no key.
 func (p Pod) setGates(gates map[string]bool) {
-	if p.Access.IsRestricted() {
-		gates[p.gateKey(tcpChain)] = false
+	streams := p.Access.Streams()
+	if !slices.ContainsFunc(streams, mesh.Stream.IsOpen) {
+		gates[p.gateKey(mesh.OpenChain)] = false
 	}
-	for _, g := range p.chainGrants() {
-		gates[p.gateKey(grantChain(g))] = true
+	for _, s := range streams {
+		if !s.IsOpen() {
+			gates[p.gateKey(s.Chain())] = true
+		}
 	}
 }
 
@@ -107,7 +165,7 @@ func (p Pod) setGates(gates map[string]bool) {
 // if the key is off. Envoy would otherwise serve the connections of a removed chain for the drain time.
 func (p Pod) gate(b *builder, chain string) *listenerv3.Filter {
 	byDefault := &typev3.FractionalPercent{}
-	if chain == tcpChain {
+	if chain == mesh.OpenChain {
 		byDefault.Numerator = 100
 	}
 	open := &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{

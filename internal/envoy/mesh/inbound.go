@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,7 +21,6 @@ import (
 // The names of the inbound filter chains. Selecting noChain, which does not exist, closes the connection.
 const (
 	httpChain   = "http"
-	tcpChain    = "tcp"
 	deniedChain = "denied"
 	relayChain  = "relay"
 	noChain     = "none"
@@ -62,9 +62,8 @@ func (p Pod) chain(b *builder, name string, callers mesh.Grant, alpn []string, f
 	}
 }
 
-// inboundProxy returns a TCP proxy that logs the given decision of the pod's AccessPolicies.
-func inboundProxy(b *builder, side hcm.Pod, cluster, decision string) *listenerv3.Filter {
-	side.Decision = decision
+// inboundProxy returns a TCP proxy that logs the decision of the pod's AccessPolicies.
+func inboundProxy(b *builder, side hcm.Pod, cluster string) *listenerv3.Filter {
 	m := tcpProxy(b, side, inbound, cluster)
 	if !side.Relayed {
 		awaitHandshake(m)
@@ -90,10 +89,17 @@ func (p Pod) selectChain(b *builder) *matchv3.Matcher {
 		b.rule(matches(serverName, regex(reservedPorts())), noChain),
 		b.rule(not(offers(mesh.ALPNTCP)), httpChain),
 	}
-	for _, port := range p.HTTPPorts {
+	for _, port := range p.parsedPorts() {
 		rules = append(rules, b.rule(isPort(serverName, port), relayChain))
 	}
-	return p.selectStream(b, rules, serverName, func(g mesh.Grant) *predicate { return offers(mesh.Hint(g.Principal)) })
+	return p.selectStream(b, rules, callInputs{port: serverName, isCaller: func(principal string) *predicate { return offers(mesh.Hint(principal)) }})
+}
+
+// parsedPorts returns the HTTPPorts and the ports of HTTP rules, which therefore depend on no Service.
+func (p Pod) parsedPorts() []uint32 {
+	ports := slices.Concat(p.HTTPPorts, p.Access.RequestPorts())
+	slices.Sort(ports)
+	return slices.Compact(ports)
 }
 
 // reservedPorts returns a regular expression for the ports of all Envoys in a pod.

@@ -1,6 +1,8 @@
 package mesh
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
@@ -10,26 +12,55 @@ import (
 )
 
 type (
+	input     = xdscorev3.TypedExtensionConfig
 	predicate = matchv3.Matcher_MatcherList_Predicate
 	rule      = matchv3.Matcher_MatcherList_FieldMatcher
 )
 
 func matcherList(rules ...*rule) *matchv3.Matcher {
+	if len(rules) == 0 {
+		return &matchv3.Matcher{}
+	}
 	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{Matchers: rules}}}
 }
 
-func matches(input *xdscorev3.TypedExtensionConfig, m *matchv3.StringMatcher) *predicate {
+func matches(in *input, m *matchv3.StringMatcher) *predicate {
 	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input: input, Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: m},
+			Input: in, Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: m},
 		},
 	}}
 }
 
-func both(a, b *predicate) *predicate {
+// allOf and anyOf take and return nil for a predicate that is always true. So is an empty list.
+
+func allOf(list ...*predicate) *predicate {
+	list = slices.DeleteFunc(list, func(p *predicate) bool { return p == nil })
+	if len(list) < 2 {
+		return cmp.Or(list...)
+	}
 	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_AndMatcher{
-		AndMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: []*predicate{a, b}},
+		AndMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: list},
 	}}
+}
+
+func anyOf(list ...*predicate) *predicate {
+	switch {
+	case slices.Contains(list, nil):
+		return nil
+	case len(list) < 2:
+		return cmp.Or(list...)
+	}
+	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_OrMatcher{
+		OrMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: list},
+	}}
+}
+
+func each[T any](values []T, to func(T) *predicate) (list []*predicate) {
+	for _, v := range values {
+		list = append(list, to(v))
+	}
+	return list
 }
 
 func regex(pattern string) *matchv3.StringMatcher {
@@ -56,6 +87,12 @@ func exact(value string) *matchv3.StringMatcher {
 	return &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: value}}
 }
 
-func isPort(input *xdscorev3.TypedExtensionConfig, port uint32) *predicate {
-	return matches(input, exact(strconv.Itoa(int(port))))
+func anyCase(value string) *matchv3.StringMatcher {
+	m := exact(value)
+	m.IgnoreCase = true
+	return m
+}
+
+func isPort(in *input, port uint32) *predicate {
+	return matches(in, exact(strconv.Itoa(int(port))))
 }

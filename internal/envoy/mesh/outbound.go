@@ -4,7 +4,6 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
-	tcpv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/tcp_proxy/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -50,7 +49,6 @@ func (p Pod) asPod(b *builder, proxy *listenerv3.Filter, state ...*valuev3.Filte
 // stream returns a chain that passes the bytes of a connection to the cluster that a format string names.
 func (p Pod) stream(b *builder, role, cluster string, state ...*valuev3.FilterStateValue) *listenerv3.FilterChain {
 	m := tcpProxy(b, p.side(false), role, noCluster)
-	m.AccessLogOptions = &tcpv3.TcpProxy_TcpAccessLogOptions{FlushAccessLogOnConnected: true}
 	m.OnDemand = onDemand()
 	if role != outboundPod {
 		m.MaxConnectAttempts = wrapperspb.UInt32(maxConnectAttempts)

@@ -142,7 +142,7 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 		return nil, err
 	}
 	var b builder
-	b.addScope(p.side(true).InboundRoutes(&b.Packer, p.Access, p.Strict))
+	b.addScope(p.side(true).InboundRoutes(&b.Packer, p.requestRules(&b), p.Strict))
 	b.add(p.relayCluster(), p.toRelay(&b))
 	for _, role := range p.roles() {
 		var l *listenerv3.Listener
@@ -202,5 +202,6 @@ func tcpProxy(b *builder, side hcm.Pod, role, cluster string) *tcpv3.TcpProxy {
 	b.Check(err)
 	return &tcpv3.TcpProxy{
 		StatPrefix: role, ClusterSpecifier: &tcpv3.TcpProxy_Cluster{Cluster: cluster}, IdleTimeout: durationpb.New(0), AccessLog: logs,
+		AccessLogOptions: &tcpv3.TcpProxy_TcpAccessLogOptions{FlushAccessLogOnConnected: true},
 	}
 }

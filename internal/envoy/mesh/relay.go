@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
@@ -19,7 +18,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
-// A TCP stream to one of a pod's HTTPPorts carries HTTP or the application's own TLS. Envoy can inspect only the
+// A TCP stream to one of a pod's parsedPorts carries HTTP or the application's own TLS. Envoy can inspect only the
 // first bytes that a listener receives, so the inbound listener decrypts such a stream and passes it to the
 // pod's relay, a listener inside Envoy (ADR 0070). The caller's address and identity travel in filter state.
 
@@ -75,13 +74,6 @@ func (p Pod) relay(b *builder) *listenerv3.Listener {
 	chain := func(name string, _ mesh.Grant, filters ...*listenerv3.Filter) *listenerv3.FilterChain {
 		return &listenerv3.FilterChain{Name: name, Filters: append([]*listenerv3.Filter{deliver}, filters...)}
 	}
-	caller := b.MatcherExtension("caller", &inputv3.FilterStateInput{Key: hcm.CallerKey})
-	from := func(g mesh.Grant) *predicate {
-		if g.IsPrefix() {
-			return matches(caller, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: g.Principal}})
-		}
-		return matches(caller, exact(g.Principal))
-	}
 	isTLS := matches(b.MatcherExtension("transport", &inputv3.TransportProtocolInput{}), exact(tlsProtocol))
 	return &listenerv3.Listener{
 		Name: p.listenerName(relay), StatPrefix: relay, TrafficDirection: corev3.TrafficDirection_INBOUND,
@@ -90,6 +82,11 @@ func (p Pod) relay(b *builder) *listenerv3.Listener {
 		ListenerFilters:               []*listenerv3.ListenerFilter{b.originalDestination(), b.originalSource(), b.tlsInspector()},
 		ListenerFiltersTimeout:        durationpb.New(0),
 		FilterChains:                  append(p.tcpChains(b, side, chain), chain(httpChain, mesh.Grant{}, httpManager(b, side))),
-		FilterChainMatcher:            p.selectStream(b, []*rule{b.rule(not(isTLS), httpChain)}, b.MatcherExtension("port", &inputv3.DestinationPortInput{}), from),
+		FilterChainMatcher:            p.selectStream(b, []*rule{b.rule(not(isTLS), httpChain)}, relayedCall(b)),
 	}
+}
+
+// relayedCall returns the inputs for a call that has passed the relay.
+func relayedCall(b *builder) callInputs {
+	return byIdentity(b.MatcherExtension("caller", &inputv3.FilterStateInput{Key: hcm.CallerKey}), b.MatcherExtension("port", &inputv3.DestinationPortInput{}))
 }

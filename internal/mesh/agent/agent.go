@@ -31,12 +31,14 @@ import (
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/core"
 	"aether.io/aether/internal/proxy/drain"
+	"aether.io/aether/internal/proxy/livestats"
 )
 
 // Paths of the inspection API that only the agent serves.
@@ -154,8 +156,9 @@ func (a *agent) setupReconciler() (err error) {
 	a.reconciler, err = reconcile.New(reconcile.Config{
 		Wake: a.wake, RegistryWake: a.registryWake, Mesh: a.mesh.feed, Node: a.node.feed, Registry: a.registry.feed,
 		SVIDs: a.svids, Conditions: a.conditions, Warn: a.warnings.Warn, MeshFile: a.meshFile, Envoy: a.XDS, MaxGrants: a.maxGrants(),
-		Plan:      plan.Config{Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != "", Preload: a.preloadBudget()},
-		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
+		OpenStreams: func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
+		Plan:        plan.Config{Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != "", Preload: a.preloadBudget()},
+		Sandboxes:   sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
 		Pods: a.kernel.Node, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,
 	})
 	return err

@@ -16,6 +16,8 @@ const (
 	MTLSLabel = "aether.io/mtls"
 	// HTTPLabel sets the HTTPMode of a namespace or a Service. That of the Service takes precedence.
 	HTTPLabel = "aether.io/http"
+	// DefaultAccessLabel sets the DefaultAccess of a namespace.
+	DefaultAccessLabel = "aether.io/default-access"
 	// ExportLabel merges a Service with its namesakes in other clusters if it is "true".
 	ExportLabel = "aether.io/export"
 )

@@ -3,6 +3,8 @@ package object
 import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
 )
 
 // Descriptor describes a kind to code that handles objects generically: sources, the status
@@ -30,6 +32,8 @@ type Descriptor struct {
 	RouteStatus func(Object) *gatewayv1.RouteStatus
 	// PolicyStatus returns a pointer to the status within a policy. It is nil for other kinds.
 	PolicyStatus func(Object) *gatewayv1.PolicyStatus
+	// PodPolicyStatus returns a pointer to the status within a policy that selects pods. It is nil for other kinds.
+	PodPolicyStatus func(Object) *configv1.AccessPolicyStatus
 }
 
 // Versions returns the API versions at which the kind can be read, best first.
@@ -45,6 +49,9 @@ func (d Descriptor) IsRoute() bool { return d.RouteStatus != nil }
 
 // IsPolicy reports whether objects of the kind attach to other objects through targetRefs.
 func (d Descriptor) IsPolicy() bool { return d.PolicyStatus != nil }
+
+// SelectsPods reports whether objects of the kind are policies for the pods of the mesh.
+func (d Descriptor) SelectsPods() bool { return d.PodPolicyStatus != nil }
 
 // GatewayResource returns the Gateway API v1 resource with the given plural name.
 func GatewayResource(plural string) schema.GroupVersionResource {

@@ -34,6 +34,7 @@ const (
 	GatewayParameters Kind = "GatewayParameters"
 	BackendTLSPolicy  Kind = "BackendTLSPolicy"
 	AccessPolicy      Kind = "AccessPolicy"
+	EgressPolicy      Kind = "EgressPolicy"
 	AuthPolicy        Kind = "AuthPolicy"
 	Ingress           Kind = "Ingress"
 	IngressClass      Kind = "IngressClass"

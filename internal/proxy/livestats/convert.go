@@ -21,7 +21,7 @@ func convert(families []*dto.MetricFamily) inspect.Traffic {
 	sizes := map[dto.MetricType]int{}
 	for _, f := range families {
 		name, ours := strings.CutPrefix(f.GetName(), "envoy_"+hcm.LivePrefix+"_")
-		if !ours {
+		if !ours || name == hcm.OpenStreams {
 			continue
 		}
 		sizes[f.GetType()] += len(f.GetMetric())

@@ -13,10 +13,10 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
-	"aether.io/aether/internal/routing/accesspolicy"
 	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/podpolicy"
 )
 
 // lintAccessPolicy checks a policy. The analysis has no pods, so the selector of a Service stands for the
@@ -67,7 +67,7 @@ func (a *analysis) mayHaveProxies(namespace string) bool {
 
 // servicesSelectedBy returns the Services whose pods a policy selects, sorted by name.
 func (a *analysis) servicesSelectedBy(o *configv1.AccessPolicy) []*corev1.Service {
-	policy, found := accesspolicy.Compile(o, standInDomain), map[object.Key]*corev1.Service{}
+	policy, found := podpolicy.Compile(o, "", standInDomain), map[object.Key]*corev1.Service{}
 	for k, candidate := range a.objects {
 		if s, is := candidate.(*corev1.Service); is && k.Namespace == o.Namespace && !a.stubs[k] && len(s.Spec.Selector) > 0 && policy.Selects(s.Spec.Selector) {
 			found[k] = s

@@ -26,13 +26,13 @@ type Installed struct {
 	Releases map[string]string
 	// Fields holds the fields of each kind that can be read, in the notation of [Feature.Field].
 	Fields map[object.Kind][]string
-	// NoAccessPolicies means that the AccessPolicy CRD is missing or unusable.
-	NoAccessPolicies bool
+	// Unavailable lists the kinds that select pods and whose CRD is missing or unusable, sorted.
+	Unavailable []object.Kind
 }
 
 // DeepCopyObject implements runtime.Object.
 func (i *Installed) DeepCopyObject() runtime.Object {
-	out := &Installed{TypeMeta: i.TypeMeta, ObjectMeta: *i.DeepCopy(), Releases: maps.Clone(i.Releases), Fields: maps.Clone(i.Fields), NoAccessPolicies: i.NoAccessPolicies}
+	out := &Installed{TypeMeta: i.TypeMeta, ObjectMeta: *i.DeepCopy(), Releases: maps.Clone(i.Releases), Fields: maps.Clone(i.Fields), Unavailable: slices.Clone(i.Unavailable)}
 	for kind, fields := range out.Fields {
 		out.Fields[kind] = slices.Clone(fields)
 	}

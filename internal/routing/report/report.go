@@ -40,9 +40,10 @@ type Cause struct {
 
 // Requirement lists the resources that proxies must apply for part of an object to take effect.
 type Requirement struct {
-	Scope     scope.Scope
-	Section   string          // listener name; <namespace>/<listenerset>/<name> for a ListenerSet's listener in a Gateway status
-	Parent    int             // for routes, the index in Value.Parents
-	Resources []resource.Name // sorted
-	Port      uint32          // port that must be bound, or zero
+	Scope      scope.Scope
+	Section    string          // listener name; <namespace>/<listenerset>/<name> for a ListenerSet's listener in a Gateway status
+	Parent     int             // for routes, the index in Value.Parents
+	Resources  []resource.Name // sorted
+	Port       uint32          // port that must be bound, or zero
+	NeedsRules bool            // agents must know the rules of a Workload record
 }

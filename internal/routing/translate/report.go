@@ -176,8 +176,8 @@ func (tr *translator) reportMeshConfig(c *incremental.Node, n key.Name) none {
 	return none{}
 }
 
-func (tr *translator) reportAccessPolicy(c *incremental.Node, n key.Name) none {
-	if s, exists := tr.workloads.PolicyStatus(c, n); exists {
+func (tr *translator) reportPodPolicy(c *incremental.Node, k object.Key) none {
+	if s, exists := tr.workloads.PolicyStatus(c, k); exists {
 		tr.putStatus(c, s)
 	}
 	return none{}

@@ -13,7 +13,7 @@
 //	                                      └─► backends [cluster] ─┬───────────────────────────────► resources
 //	                                                              └─► CA bundles [backendtls] ────► resources
 //
-//	namespaces, pods, AccessPolicies [workload] ──────────────────────────────────────────────────► resources
+//	namespaces, pods, pod policies [workload] ────────────────────────────────────────────────────► resources
 //	gateway, owner ───────────────────────────────────────────────────────────────────────────────► infrastructure
 //
 // All collections read objects from package store. The status collections come last, because they read
@@ -71,9 +71,10 @@ type Config struct {
 	SharedListeners, SharedCertificates int
 	// SharedWorkers is the number of workers in each shared Envoy, or 0 if it is unknown.
 	SharedWorkers int
-	Mesh          bool          // the service mesh is enabled, and the store holds Pods
-	MeshMemory    int64         // the quota of each namespace on each node, in bytes; 0 means none
-	MeshHTTP      mesh.HTTPMode // the mode of namespaces without the label
+	Mesh          bool               // the service mesh is enabled, and the store holds Pods
+	MeshMemory    int64              // the quota of each namespace on each node, in bytes; 0 means none
+	MeshHTTP      mesh.HTTPMode      // the mode of namespaces without the label
+	MeshAccess    mesh.DefaultAccess // the default of namespaces without the label
 
 	MeshExcludedRuntimeClasses []string
 
@@ -217,7 +218,7 @@ func (tr *translator) addCollections() {
 	tr.layers = rtds.New(s, rtds.Config{
 		ReleaseNamespace: tr.config.ReleaseNamespace, System: tr.config.System, Collector: tr.config.Collector,
 	}, tr.entries, tr.putOne)
-	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, HTTP: tr.config.MeshHTTP, Put: tr.putOne})
+	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, HTTP: tr.config.MeshHTTP, DefaultAccess: tr.config.MeshAccess, Put: tr.putOne})
 
 	tr.ports.PinKeys(tr.envoyListener)
 	tr.forwards.PinKeys(tr.tcpProxy)
@@ -242,7 +243,10 @@ func (tr *translator) addCollections() {
 	}
 	tr.reportIngresses()
 	tr.entries.Root(object.MeshConfig, incremental.NewCollection(s, tr.reportMeshConfig))
-	tr.entries.Root(object.AccessPolicy, incremental.NewCollection(s, tr.reportAccessPolicy))
+	podPolicies := incremental.NewCollection(s, tr.reportPodPolicy)
+	for _, kind := range workload.PolicyKinds() {
+		tr.entries.RootByKey(kind, podPolicies)
+	}
 }
 
 func (tr *translator) Recompute() { tr.graph.Recompute() }

@@ -19,9 +19,10 @@ type Namespaces struct {
 
 // namespaceState holds all that the mesh reads from a namespace, so that other label changes stop here.
 type namespaceState struct {
-	Exclusion mesh.Exclusion
-	Strict    bool
-	HTTP      mesh.HTTPMode // empty without the label
+	Exclusion     mesh.Exclusion
+	Strict        bool
+	HTTP          mesh.HTTPMode      // empty without the label
+	DefaultAccess mesh.DefaultAccess // empty without the label
 }
 
 // NewNamespaces adds the namespace collection to a graph. If enabled is false, no namespace is managed.
@@ -42,7 +43,7 @@ func (n *Namespaces) compute(c *incremental.Node, namespace string) namespaceSta
 	if why := policy.ExcludeNamespace(namespace, labels); why != "" {
 		return namespaceState{Exclusion: why}
 	}
-	return namespaceState{Strict: mesh.IsStrict(labels), HTTP: mesh.HTTPModeOf(labels)}
+	return namespaceState{Strict: mesh.IsStrict(labels), HTTP: mesh.HTTPModeOf(labels), DefaultAccess: mesh.DefaultAccessOf(labels)}
 }
 
 // RemovalKey returns the key of [mesh.RemovalConfigMap]. The source must always deliver that object.

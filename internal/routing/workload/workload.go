@@ -1,6 +1,6 @@
 // Package workload computes the records that tell agents which pods belong in the mesh: Settings and
 // Telemetry in the Mesh scope, and one Workload per pod in the scope of its node. A Workload includes
-// the sum of the AccessPolicies that select the pod. A change to a pod recomputes only that pod's record.
+// the sum of the policies that select the pod. A change to a pod recomputes only that pod's record.
 package workload
 
 import (
@@ -17,21 +17,22 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
-	"aether.io/aether/internal/routing/accesspolicy"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/podpolicy"
 	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/rtds"
 	"aether.io/aether/internal/routing/store"
 )
 
-// Config holds the inputs of the records. All fields but HTTP are required.
+// Config holds the inputs of the records. All fields but HTTP and DefaultAccess are required.
 type Config struct {
-	Namespaces  *Namespaces
-	Layers      *rtds.Layers // supplies the MeshConfig in effect, and the collector
-	TrustDomain string
-	HTTP        mesh.HTTPMode                                            // the mode of namespaces without the label; empty means declared
-	Put         func(*incremental.Node, scope.Scope, *resource.Resource) // publishes a resource
+	Namespaces    *Namespaces
+	Layers        *rtds.Layers // supplies the MeshConfig in effect, and the collector
+	TrustDomain   string
+	HTTP          mesh.HTTPMode                                            // the mode of namespaces without the label; empty means declared
+	DefaultAccess mesh.DefaultAccess                                       // the same for that label; empty means allow
+	Put           func(*incremental.Node, scope.Scope, *resource.Resource) // publishes a resource
 }
 
 type none = struct{}
@@ -47,21 +48,23 @@ type Records struct {
 	managed  incremental.Group[none, string, mesh.HTTPMode] // the managed namespaces
 	settings *incremental.Collection[none, []resource.Name]
 
-	policy      *incremental.Collection[key.Name, accesspolicy.Policy]
-	policies    incremental.Group[string, string, accesspolicy.Policy]  // by namespace and name
-	selected    incremental.Group[key.Name, string, report.SelectedPod] // by policy and pod name
-	unavailable *incremental.Collection[none, bool]
+	policy      *incremental.Collection[object.Key, podpolicy.Policy]
+	policies    incremental.Group[string, object.Key, podpolicy.Policy]   // by namespace
+	selected    incremental.Group[object.Key, string, report.SelectedPod] // by policy and pod name
+	unavailable *incremental.Collection[object.Kind, bool]
 }
 
 // New adds the collections to a graph. They publish nothing if the mesh is disabled.
 func New(s *incremental.Graph, c Config) *Records {
 	r := &Records{config: c}
 	r.policy = incremental.NewCollection(s, r.indexPolicy)
-	c.Namespaces.entries.Root(object.AccessPolicy, r.policy)
+	for _, kind := range PolicyKinds() {
+		c.Namespaces.entries.RootByKey(kind, r.policy)
+	}
 	if !c.Namespaces.enabled {
 		return r
 	}
-	r.unavailable = incremental.NewCollection(s, r.policiesUnavailable)
+	r.unavailable = incremental.NewCollection(s, r.isUnavailable)
 	c.Namespaces.entries.Root(object.Namespace, incremental.NewCollection(s, r.publishTelemetry))
 	c.Namespaces.entries.Root(object.Pod, incremental.NewCollection(s, r.publishWorkload))
 	r.settings = incremental.NewCollection(s, r.publishSettings)
@@ -131,7 +134,7 @@ func (r *Records) publishWorkload(c *incremental.Node, n key.Name) none {
 	namespace := r.config.Namespaces.state.Get(c, n.Namespace)
 	if namespace.Exclusion == "" || mesh.ConditionOf(pod) != nil || r.policies.Len(c, n.Namespace) > 0 {
 		w := r.workloadOf(pod, namespace)
-		r.restrict(c, pod, node, w)
+		r.restrict(c, pod, node, w, namespace)
 		if namespace.Exclusion == "" || w.GetEnrollment() != nil {
 			r.put(c, node, string(pod.UID), w, k)
 		}

@@ -143,7 +143,7 @@ func (d *crdWatcher) observe(def *apiextensionsv1.CustomResourceDefinition) {
 	case version == nil:
 		k.Optional = k.Optional && !k.Policy // traffic would flow without the unreadable policies
 		d.markUnavailable(k, reason)
-		if (k.FailClosed || k.Name == object.AccessPolicy) && !d.listed { // policies may exist, so do not start without them
+		if k.FailClosed && !d.listed { // policies may exist, so do not start without them
 			for _, one := range d.kinds[def.Name] {
 				d.batcher.expect(one.watchKey())
 			}

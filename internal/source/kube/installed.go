@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/gatewayapi"
 )
 
@@ -22,15 +23,18 @@ func isGatewayAPI(crdName string) bool {
 
 // publish emits the description of the CRDs if it has changed.
 func (d *crdWatcher) publish() {
-	now := &gatewayapi.Installed{Releases: maps.Clone(d.releases), Fields: map[object.Kind][]string{}, NoAccessPolicies: true}
+	now := &gatewayapi.Installed{Releases: maps.Clone(d.releases), Fields: map[object.Kind][]string{}}
 	for name, served := range d.served {
 		if isGatewayAPI(name) {
 			now.Fields[d.kinds[name][0].Name] = served.fields
-		} else if d.kinds[name][0].Name == object.AccessPolicy {
-			now.NoAccessPolicies = false
 		}
 	}
-	if old := d.published; old != nil && old.NoAccessPolicies == now.NoAccessPolicies &&
+	for _, kind := range routing.Kinds() {
+		if _, served := d.served[kind.Resource.GroupResource().String()]; kind.SelectsPods() && !served {
+			now.Unavailable = append(now.Unavailable, kind.Kind)
+		}
+	}
+	if old := d.published; old != nil && slices.Equal(old.Unavailable, now.Unavailable) &&
 		maps.Equal(old.Releases, now.Releases) && maps.EqualFunc(old.Fields, now.Fields, slices.Equal) {
 		return
 	}

@@ -132,7 +132,7 @@ func kinds(withheld types.NamespacedName, crds *crd.Validator) []kind {
 func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Validator) kind {
 	k := kind{
 		Name: d.Kind, Resource: d.Resource, New: newWire(d), Cluster: !d.Kind.Namespaced(),
-		Versions: d.Versions(), Served: d.Resource.Version, Optional: d.Optional, Policy: d.IsPolicy() || d.Kind == object.AccessPolicy,
+		Versions: d.Versions(), Served: d.Resource.Version, Optional: d.Optional, Policy: d.IsPolicy() || d.SelectsPods(),
 		FailClosed: d.FailClosed, Selector: source.FieldSelector(d.Kind), Trim: trimmer(d, withheld),
 	}
 	if d.FailClosed {
@@ -143,8 +143,6 @@ func newKind(d object.Descriptor, withheld types.NamespacedName, crds *crd.Valid
 		k.New, k.Decoder = newUnstructured, parametersDecoder{d, crds}
 	case object.MeshConfig:
 		k.New, k.Decoder = newUnstructured, meshConfigDecoder{}
-	case object.AccessPolicy:
-		k.New, k.Decoder = newUnstructured, accessPolicyDecoder{}
 	default:
 	}
 	return k
@@ -173,12 +171,13 @@ func trimmer(d object.Descriptor, withheld types.NamespacedName) func(object.Obj
 		return func(o object.Object) { *d.RouteStatus(o) = gatewayv1.RouteStatus{} }
 	case d.IsPolicy():
 		return func(o object.Object) { *d.PolicyStatus(o) = gatewayv1.PolicyStatus{} }
+	case d.SelectsPods():
+		return func(o object.Object) { *d.PodPolicyStatus(o) = configv1.AccessPolicyStatus{} }
 	}
 	return map[object.Kind]func(object.Object){
 		object.Namespace:     trimNamespace,
 		object.GatewayClass:  trimGatewayClass,
 		object.MeshConfig:    trimMeshConfig,
-		object.AccessPolicy:  trimAccessPolicy,
 		object.Secret:        trimSecret(withheld),
 		object.ConfigMap:     trimConfigMap,
 		object.Service:       trimService,

@@ -28,7 +28,11 @@ func (d failClosedDecoder) decode(u *unstructured.Unstructured) (object.Object, 
 	meta := o.(metav1.ObjectMetaAccessor).GetObjectMeta().(*metav1.ObjectMeta)
 	_ = metadata(u, meta) // on failure, it sets the identifying fields
 	// The status writer compares the stored status. If it does not decode, the writer replaces it.
-	_ = convert(u.Object["status"], d.PolicyStatus(o))
+	if d.SelectsPods() {
+		_ = convert(u.Object["status"], d.PodPolicyStatus(o))
+	} else {
+		_ = convert(u.Object["status"], d.PolicyStatus(o))
+	}
 	return o, reason
 }
 

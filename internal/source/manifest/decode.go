@@ -264,7 +264,7 @@ func (r *decoding) custom(ctx context.Context, old *Document) {
 	unknown, errs := r.decoder.crds.Admit(ctx, u, before)
 	delete(u.Object, "metadata")
 	severity := Warning
-	if r.kind.Kind == object.GatewayParameters || r.kind.Kind == object.IngressParameters || r.kind.restrictsAccess() { // an ignored typo would change a deployment or widen a rule
+	if r.kind.Kind == object.GatewayParameters || r.kind.Kind == object.IngressParameters || r.kind.FailClosed { // an ignored typo would change a deployment or widen a rule
 		severity = Refused
 	}
 	r.addErrors(errs)

@@ -15,14 +15,11 @@ import (
 
 // A template with an unset value leaves a field null. Kubernetes drops such a field, and with it a restriction.
 
-// restrictsAccess reports whether the whole spec of the kind decides who has access.
-func (k kind) restrictsAccess() bool { return k.FailClosed || k.Kind == object.AccessPolicy }
-
 // restrictingFields returns the paths, without list indexes, under which an absent field can widen access.
 func (k kind) restrictingFields() []string {
 	const routeSelector = "spec.listeners.allowedRoutes.namespaces.selector"
 	switch {
-	case k.restrictsAccess():
+	case k.FailClosed:
 		return []string{"spec"}
 	case k.Kind == object.Gateway:
 		return []string{"spec.tls.frontend", "spec.allowedListeners.namespaces.selector", routeSelector}
@@ -51,7 +48,7 @@ func (k kind) mayBeNull(field string) bool {
 		"body", "contentType", "selector", "values", "group", "kind":
 		return true
 	}
-	return k.Kind == object.AccessPolicy && field == "spec.allow" // the policy then allows nothing
+	return k.SelectsPods() && field == "spec.allow" // the policy then allows nothing
 }
 
 // emptyFields returns the paths of the nulls that can widen access, in a spec that has not been pruned.

@@ -26,7 +26,7 @@ func salvage(text []byte) (policies []Document) {
 			if d.Kind == object.Ingress && err != nil {
 				documents[i].Raw = salvageAnnotations(c.text)
 			}
-			if d.FailClosed || d.Kind == object.Ingress || len(standin.Essentials(d.Kind, documents[i].Raw)) > 0 {
+			if d.FailClosed && d.IsPolicy() || d.Kind == object.Ingress || len(standin.Essentials(d.Kind, documents[i].Raw)) > 0 {
 				policies = append(policies, Document{Key: documents[i].Key, Raw: documents[i].Raw})
 			}
 		}

@@ -1,7 +1,7 @@
 // Package standin builds the replacement for an invalid policy of a kind that fails closed. Dropping such
 // a policy would open its targets, and its last good version may allow what the invalid one was meant to
-// deny. The stand-in has only the targets and the field binding, so the routing graph makes their
-// requests fail.
+// deny. The stand-in has only the targets and the field binding, or the pod selector, so the routing
+// graph makes the requests to those targets or pods fail.
 package standin
 
 import (
@@ -42,7 +42,8 @@ func Needed(kind object.Kind) bool {
 }
 
 // New returns a policy with the targets that can be read from any of the given JSON manifests, and that
-// policy's own manifest. It is binding if one of them may be. The manifests may be malformed or nil.
+// policy's own manifest. It is binding if one of them may be. A policy that selects pods depends only on the
+// first manifest. The manifests may be malformed or nil.
 func New(k object.Key, manifests ...[]byte) (policy object.Object, manifest []byte, err error) {
 	d, _ := routing.Describe(k.Kind)
 	var targets []target
@@ -53,11 +54,15 @@ func New(k object.Key, manifests ...[]byte) (policy object.Object, manifest []by
 			}
 		}
 	}
-	manifest, err = json.Marshal(map[string]any{
+	root := map[string]any{
 		"apiVersion": d.Resource.GroupVersion().String(), "kind": k.Kind,
 		"metadata": map[string]string{"namespace": k.Namespace, "name": k.Name},
 		"spec":     standInSpec{targets, slices.ContainsFunc(manifests, mayBind), failure(d)},
-	})
+	}
+	if d.SelectsPods() {
+		root["spec"] = podSpecOf(k.Kind, manifests[0])
+	}
+	manifest, err = json.Marshal(root)
 	if policy = d.New(); err == nil {
 		err = json.Unmarshal(manifest, policy)
 	}

@@ -20,6 +20,8 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/livestats"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
 )
@@ -27,13 +29,29 @@ import (
 const dbPort = 3306
 
 // allow restricts a pod to the grants.
-func (r *rig) allow(p *pod, grants ...mesh.Grant) { r.t.Helper(); r.setAccess(p, true, grants) }
-
-// setAccess changes a pod's access, and waits until Envoy has accepted it.
-func (r *rig) setAccess(p *pod, restricted bool, grants []mesh.Grant) {
+func (r *rig) allow(p *pod, grants ...mesh.Grant) {
 	r.t.Helper()
 	slices.SortFunc(grants, mesh.Grant.Compare)
-	p.plan.Access = p.plan.Access.Next(restricted, grants)
+	r.setAccess(p, &mesh.Rules{Grants: grants}, nil)
+}
+
+// setAccess changes a pod's access as an agent does, and waits until Envoy has accepted it.
+func (r *rig) setAccess(p *pod, enforced, audit *mesh.Rules) {
+	r.t.Helper()
+	admin := envoyadmin.New(r.plane.AdminSocket())
+	defer admin.Close()
+	var open []mesh.OpenStream
+	wait.For(r.t, "Envoy lists its connections", func() (err error) {
+		open, err = livestats.OpenStreams(r.t.Context(), admin)
+		return err
+	})
+	byChain := map[string][]mesh.Grant{}
+	for _, s := range open {
+		if s.Pod == p.name {
+			byChain[s.Chain] = append(byChain[s.Chain], mesh.Grant{Principal: s.Caller, Port: s.Port})
+		}
+	}
+	p.plan.Access = p.plan.Access.Next(enforced, audit).Review(byChain)
 	must.NoError(r.t, r.planner.SetPod(p.plan))
 	r.sync()
 }
@@ -140,7 +158,7 @@ func TestAccessPolicyOnHTTP(t *testing.T) {
 		await(front, http.StatusOK)
 		r.allow(to)
 		await(front, http.StatusForbidden)
-		r.setAccess(to, false, nil)
+		r.setAccess(to, nil, nil)
 		await(front, http.StatusOK)
 		r.allow(to, admin.may(echoPort))
 		await(front, http.StatusForbidden)
@@ -242,7 +260,7 @@ func TestAccessPolicyEditsEndOnlyTheConnectionsOfRemovedGrants(t *testing.T) {
 	wide := backup.connect(t, db.address, listener)
 	stays.works()
 	draining(2)
-	r.setAccess(to, false, nil)
+	r.setAccess(to, nil, nil)
 	draining(3) // the chain for denials
 	stays.works()
 	wide.works()

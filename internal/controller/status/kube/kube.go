@@ -54,7 +54,7 @@ type Sink struct {
 
 // hasStatus reports whether Aether writes the status of a kind.
 func hasStatus(d object.Descriptor) bool {
-	return d.IsRoute() || d.IsPolicy() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig, object.AccessPolicy, object.Ingress}, d.Kind)
+	return d.IsRoute() || d.IsPolicy() || d.SelectsPods() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig, object.Ingress}, d.Kind)
 }
 
 // describe finds a descriptor by Go type, because decoded objects have an empty TypeMeta.
@@ -223,7 +223,7 @@ func readWithoutSpec(from rest.Result, into object.Object) error {
 // read decodes a response. It drops the spec of a MeshConfig and of a policy that restricts access, which
 // may be undecodable and which a status update ignores.
 func read(from rest.Result, kind object.Descriptor, into object.Object) error {
-	if kind.FailClosed || kind.Kind == object.AccessPolicy {
+	if kind.FailClosed {
 		return readWithoutSpec(from, into)
 	}
 	c, is := into.(*configv1.MeshConfig)

@@ -95,10 +95,9 @@ func (s *Sink) merge(o object.Object, d status.Document) error {
 		stored := s.describe(o).PolicyStatus(o)
 		stored.Ancestors = mergeEntries(s, stored.Ancestors, v.Ancestors, maxAncestors, ancestor)
 	case *configv1.AccessPolicyStatus:
-		o := o.(*configv1.AccessPolicy)
-		next := v.DeepCopy()
-		next.Conditions = mergeConditions(o.Status.Conditions, v.Conditions)
-		o.Status = *next
+		stored, next := s.describe(o).PodPolicyStatus(o), v.DeepCopy()
+		next.Conditions = mergeConditions(stored.Conditions, v.Conditions)
+		*stored = *next
 	case *configv1.MeshConfigStatus:
 		o := o.(*configv1.MeshConfig)
 		next := v.DeepCopy()

@@ -1,11 +1,8 @@
 package reconcile
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
-	"strings"
-
-	"github.com/spiffe/go-spiffe/v2/spiffeid"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
@@ -21,38 +18,34 @@ type sentAccess struct {
 	serial uint64
 }
 
-func checkAccess(a *meshv1.Access) error {
-	if n := len(a.GetGrants()); n > mesh.MaxGrants {
-		return fmt.Errorf("access: %d grants exceed the limit of %d", n, mesh.MaxGrants)
-	}
-	for i, g := range a.GetGrants() {
-		if _, err := spiffeid.FromString(strings.TrimSuffix(g.GetPrincipal(), "/")); err != nil {
-			return fmt.Errorf("access.grants[%d].principal: %w", i, err)
-		}
-		if g.GetPort() > 65535 {
-			return fmt.Errorf("access.grants[%d].port: %d is above 65535", i, g.GetPort())
-		}
-	}
-	return nil
-}
-
-// setAccess takes a pod's access from its record. Call it after [pod.update].
-func (r *Reconciler) setAccess(p *pod, w *meshv1.Workload) {
-	restricted, log := w.GetAccess() != nil, r.c.Log.With(logkey.Namespace, p.Namespace, logkey.Pod, p.Name)
-	switch lifted := p.Access.IsRestricted() && !restricted; {
-	case lifted && w.GetPoliciesUnavailable():
+// setPolicies takes a pod's policies from its record. Call it after [pod.update].
+func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies) {
+	old, log := cmp.Or(p.Access, &mesh.Access{}), r.c.Log.With(logkey.Namespace, p.Namespace, logkey.Pod, p.Name)
+	switch {
+	case old.Restricted && w.GetPoliciesUnavailable() && (next.Rules == nil || w.GetDefaultDeny()):
 		log.Warn("the AccessPolicy CRD is not available, so the pod keeps its last known policies; install the CRD")
-		p.Strict = true
-		return
-	case lifted:
+		next.Rules, next.Audit = old.Rules, old.Audit
+	case old.Restricted && !w.GetKnowsRules() && p.NewerPolicies:
+		log.Warn("the controller is too old for the pod's policies, so the pod keeps its Deny rules and its default")
+		next.Rules = withDenials(next.Rules, old.Rules)
+	case old.Restricted && next.Rules == nil:
 		log.Info("no AccessPolicy applies to the pod any more")
 	}
-	var grants []mesh.Grant
-	for _, g := range w.GetAccess().GetGrants() {
-		grants = append(grants, mesh.Grant{Principal: g.GetPrincipal(), Port: g.GetPort()})
+	if access := p.Access.Next(next.Rules, next.Audit); access != p.Access {
+		p.Access, p.review = access, review{}
 	}
-	slices.SortFunc(grants, mesh.Grant.Compare)
-	p.Access, p.Strict = p.Access.Next(restricted, slices.Compact(grants)), p.Strict || restricted
+	if w.GetKnowsRules() {
+		p.NewerPolicies = w.GetRules() != nil || w.GetDefaultDeny()
+	}
+	p.Strict = p.Strict || p.Access.IsRestricted()
+}
+
+// withDenials returns the grants of a controller of 0.2.0, less what the last known rules denied.
+func withDenials(next, known *mesh.Rules) *mesh.Rules {
+	if next == nil {
+		return &mesh.Rules{}
+	}
+	return &mesh.Rules{Grants: next.Grants, Deny: known.Deny}
 }
 
 // markAccessSent records that the update with a serial includes the current access of all pods.
@@ -64,12 +57,12 @@ func (r *Reconciler) markAccessSent(serial uint64) {
 	}
 }
 
-// unenforced returns the records of the restricted pods that do not yet enforce exactly their policies.
-// The agent reports them as pending, which delays the Applied condition of those policies.
+// unenforced returns the records of the pods that do not yet apply exactly their policies. The agent reports
+// them as pending, which delays the Applied condition of those policies.
 func (r *Reconciler) unenforced() []resource.Name {
 	var names []resource.Name
 	for uid, w := range r.workloads {
-		if p := r.pods[uid]; w.GetAccess() != nil && p != nil && !r.enforces(p) {
+		if p := r.pods[uid]; (w.GetAccess() != nil || w.GetAudit() != nil) && p != nil && !r.enforces(p) {
 			names = append(names, resource.Name{TypeURL: workloadType, Name: uid})
 		}
 	}
@@ -80,8 +73,12 @@ func (r *Reconciler) enforces(p *pod) bool {
 	if p.State.Phase == lifecycle.Absent {
 		return !p.facts.Running // a running pod's sandbox has yet to be found
 	}
+	hasRules := p.facts.Rules != nil && (p.facts.Rules.Strict || !p.Access.IsRestricted())
+	return hasRules && r.hasAccess(p) && p.admitted.Size() == p.Access.Size() && (!p.hasNarrowed() || p.review.isCurrent())
+}
+
+// hasAccess reports whether Envoy has accepted the admitted access of a pod.
+func (r *Reconciler) hasAccess(p *pod) bool {
 	needs := append(slices.Clip(r.planner.PodNeeds(p.SandboxID)), resource.Name{TypeURL: envoy.RuntimeType, Name: envoy.RuntimeName})
-	refusesPlaintext := p.facts.Rules != nil && p.facts.Rules.Strict
-	complete := p.sent.access == p.admitted && len(p.admitted.Grants) == len(p.Access.Grants)
-	return refusesPlaintext && p.planError == "" && complete && p.sent.serial <= r.sender.Answered() && r.sender.Accepted(needs)
+	return p.planError == "" && p.sent.access == p.admitted && p.sent.serial <= r.sender.Answered() && r.sender.Accepted(needs)
 }

@@ -44,25 +44,23 @@ func (r *Reconciler) admitGrants() {
 		}
 		return free
 	})
-	used := map[string]int{}
-	take := func(p *pod, grants []mesh.Grant) int {
-		n := min(len(grants), r.c.MaxGrants-used[p.Namespace])
-		used[p.Namespace] += n
-		return n
-	}
-	admitted := make([]mesh.Access, len(pods))
-	for i, p := range pods {
-		admitted[i] = mesh.Access{Restricted: p.Access.Restricted, Grants: p.Access.Grants[:take(p, p.Access.Grants)]}
+	free, limited := map[string]int{}, make([]*mesh.Access, len(pods))
+	for _, p := range pods {
+		free[p.Namespace] = r.c.MaxGrants
 	}
 	for i, p := range pods {
-		a := admitted[i]
-		a.Former = p.Access.Former[len(p.Access.Former)-take(p, p.Access.Former):]
-		if !reflect.DeepEqual(&a, p.admitted) { // the planner compares pointers
-			p.admitted = &a
+		limited[i] = p.Access.Limit(free[p.Namespace])
+		free[p.Namespace] -= limited[i].Size()
+	}
+	for i, p := range pods {
+		a := limited[i].WithEarlier(p.Access, free[p.Namespace])
+		free[p.Namespace] -= len(a.Former) + len(a.Narrowed)
+		if !reflect.DeepEqual(a, p.admitted) { // the planner compares pointers
+			p.admitted = a
 		}
-		if len(a.Grants) < len(p.Access.Grants) {
-			r.c.Warn(p.ref(), mesh.ReasonGrantsExceeded, fmt.Sprintf("the pod denies callers that its AccessPolicies allow, because the pods of namespace %s on this node have more than "+
-				"%d pairs of caller and port together; allow whole namespaces, omit ports, or raise the Helm value mesh.agent.envoy.resources.limits.memory", p.Namespace, r.c.MaxGrants))
+		if a.Size() < p.Access.Size() {
+			r.c.Warn(p.ref(), mesh.ReasonGrantsExceeded, fmt.Sprintf("the pod denies callers that its AccessPolicies allow, or does not audit them, because the pods of namespace %s on this node have more than "+
+				"%d pairs of caller and port, or rules of that size, together; allow whole namespaces, omit ports, or raise the Helm value mesh.agent.envoy.resources.limits.memory", p.Namespace, r.c.MaxGrants))
 		}
 	}
 }

@@ -35,6 +35,7 @@ type pod struct {
 	planError   string       // why the listeners cannot be planned
 	admitted    *mesh.Access // the part of Access that fits the namespace's quota
 	sent        sentAccess
+	review      review
 	portInUse   time.Time // since when the application keeps Envoy from listening; zero if it does not
 
 	// The results of the last step.
@@ -54,6 +55,8 @@ type progress struct {
 	Strict     bool            `json:"strict,omitempty"`
 	ProbePorts []uint16        `json:"probePorts,omitempty"`
 	Access     *mesh.Access    `json:"access,omitempty"`
+	// NewerPolicies means that a controller of 0.2.0 cannot read what Access came from.
+	NewerPolicies bool `json:"newerPolicies,omitempty"`
 	// StaleIPs are the addresses of a deleted sandbox. The pod's status may still list them when they
 	// already belong to another pod, which must not get this pod's identity.
 	StaleIPs []netip.Addr `json:"staleIPs,omitempty"`

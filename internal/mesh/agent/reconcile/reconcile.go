@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/warning"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/run"
 )
@@ -51,6 +52,7 @@ type Config struct {
 	Warn                 func(pod warning.Pod, reason, message string) // must not block
 	MeshFile             *meshfile.Source
 	Envoy                Envoy
+	OpenStreams          func(context.Context) ([]mesh.OpenStream, error) // reads them from Envoy
 
 	Plan      plan.Config
 	Sandboxes sandbox.Store
@@ -70,7 +72,7 @@ type Config struct {
 type Reconciler struct {
 	c        Config
 	metrics  *metrics
-	tasks    sync.WaitGroup // the pods' workers and the search
+	tasks    sync.WaitGroup // the pods' workers, the search and the census
 	restored chan struct{}
 	steps    run.Signal
 	schedule podSchedule
@@ -83,6 +85,7 @@ type Reconciler struct {
 	pods       map[string]*pod // by UID
 	additions  []*addition     // CNI ADD calls that the next step takes over
 	search     *search         // nil unless a search for namespaces is in progress
+	census     *census         // nil unless Envoy's connections are being read
 	saved      []byte          // content of StateFile
 	saveError  run.LastError
 
@@ -165,10 +168,12 @@ func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now
 	r.takeAdditions(ctx, now)
 	next.add(r.findSandboxes(ctx, now))
 	next.add(r.advancePods(now))
+	r.applyCensus()
 	r.admitGrants()
 	r.planPods()
 	r.publishServed()
 	next.add(r.configureEnvoy(ctx, now))
+	next.add(r.scheduleCensus(ctx, now))
 	r.configurePods()
 	r.answerFeeds(envoy)
 	r.save()

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/mesh/agent/feed"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/logkey"
 )
@@ -178,10 +179,14 @@ func (r *Reconciler) setWorkload(name resource.Name, res *resource.Resource) err
 	if err := checkWorkload(name.Name, w); err != nil {
 		return err
 	}
+	policies, err := mesh.DecodePolicies(w)
+	if err != nil {
+		return err
+	}
 	r.workloads[name.Name] = w
 	p := r.pod(w.GetUid(), time.Now())
 	p.update(w)
-	r.setAccess(p, w)
+	r.setPolicies(p, w, policies)
 	return nil
 }
 
@@ -197,7 +202,7 @@ func checkWorkload(uid string, w *meshv1.Workload) error {
 	if _, err := spiffeid.FromString(w.GetIdentity()); err != nil && w.GetExclusion() == "" {
 		return fmt.Errorf("identity: %w", err)
 	}
-	return checkAccess(w.GetAccess())
+	return nil
 }
 
 // writeManaged updates the plugin's list of managed namespaces. It returns when to retry.

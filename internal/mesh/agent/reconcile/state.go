@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/netns"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/atomicfile"
 	"aether.io/aether/internal/process/logkey"
 )
@@ -62,6 +63,14 @@ func (r *Reconciler) load() map[string]progress {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		r.c.Log.Warn("discarded the damaged state of the pods", logkey.Path, r.c.StateFile, logkey.Error, err)
 		return nil
+	}
+	for _, s := range saved {
+		if a := s.Access; a.IsRestricted() && a.Rules == nil { // 0.2.0 stored only the grants
+			a.Rules = &mesh.Rules{}
+			for _, g := range a.Grants {
+				a.Rules.Grants = append(a.Rules.Grants, g.Grant)
+			}
+		}
 	}
 	return saved
 }

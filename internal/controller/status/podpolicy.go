@@ -10,20 +10,24 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-// maxLaggingNodes limits the nodes that the Applied condition of an AccessPolicy names.
+// maxLaggingNodes limits the nodes that the Applied condition of a policy names.
 const maxLaggingNodes = 10
 
-// observeAccessPolicy sets the Applied condition, unless the routing graph has decided it. Unlike
+// observePodPolicy sets the Applied condition, unless the routing graph has decided it. Unlike
 // Programmed, it also waits for agents that are not connected, because their pods still follow the
 // previous policy.
-func (in *inputs) observeAccessPolicy(agents Observer, conditions *[]metav1.Condition) phase {
+func (in *inputs) observePodPolicy(agents Observer, conditions *[]metav1.Condition) phase {
 	if meta.IsStatusConditionFalse(*conditions, configv1.AccessPolicyApplied) {
 		return settled
 	}
 	var lagging []string
 	for _, r := range in.desired.Requirements {
-		if node, _ := r.Scope.NodeName(); !agents.Verdict(r.Scope, r.Resources, 0).IsLive() {
+		node, _ := r.Scope.NodeName()
+		switch v := agents.Verdict(r.Scope, r.Resources, 0); {
+		case !v.IsLive():
 			lagging = append(lagging, node)
+		case r.NeedsRules && v.WithoutRules > 0:
+			lagging = append(lagging, node+" (too old for this policy)")
 		}
 	}
 	total := len(in.desired.Requirements)

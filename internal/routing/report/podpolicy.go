@@ -9,33 +9,38 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/condition"
 )
 
-// maxUnprotected is the API's limit on the pods that the status of an AccessPolicy names.
+// maxUnprotected is the API's limit on the pods that the status of a policy names.
 const maxUnprotected = 10
 
-// SelectedPod is the state of a pod that an AccessPolicy selects.
+// SelectedPod is the state of a pod that a policy selects.
 type SelectedPod struct {
-	Unprotected   string        // why the pod accepts every caller, or empty
+	Unprotected   string        // why the policy has no effect on the pod, or empty
 	TooManyGrants bool          // the pod's policies exceed mesh.MaxGrants together
+	TooManyRules  bool          // they exceed mesh.MaxRuleSize or mesh.MaxOutside
+	NeedsRules    bool          // an agent of 0.2.0 cannot apply them
 	Node          scope.Scope   // the scope of Record
 	Record        resource.Name // the pod's Workload record; zero unless the pod is enrolled
 }
 
-// AccessPolicy holds the inputs for an AccessPolicy's status.
-type AccessPolicy struct {
+// PodPolicy holds the inputs for the status of an AccessPolicy or an EgressPolicy.
+type PodPolicy struct {
+	Kind        object.Kind
 	Generation  int64
 	Problem     string // why the policy is invalid
+	DeniesAll   bool   // the invalid policy may have Deny rules
 	MeshEnabled bool
 	Exclusion   mesh.Exclusion         // why the policy's namespace is not in the mesh
 	Pods        map[string]SelectedPod // by name
 }
 
 // Status returns the policy's status. Applied is Unknown if it depends on agents.
-func (p AccessPolicy) Status() *configv1.AccessPolicyStatus {
+func (p PodPolicy) Status() *configv1.AccessPolicyStatus {
 	pods := &configv1.AccessPolicyPods{Selected: int32(len(p.Pods))}
 	applied := condition.Unknown(configv1.AccessPolicyApplied, configv1.AccessPolicyReasonProgressing)
 	for _, name := range slices.Sorted(maps.Keys(p.Pods)) {
@@ -47,12 +52,14 @@ func (p AccessPolicy) Status() *configv1.AccessPolicyStatus {
 		case pod.TooManyGrants && applied.Status == metav1.ConditionUnknown:
 			applied = condition.False(configv1.AccessPolicyApplied, configv1.AccessPolicyReasonTooManyGrants, fmt.Sprintf(
 				"the policies of pod %s have more than %d pairs of caller and port, and the excess is denied; allow whole namespaces or omit ports", name, mesh.MaxGrants))
+		case pod.TooManyRules && applied.Status == metav1.ConditionUnknown:
+			applied = condition.False(configv1.AccessPolicyApplied, configv1.AccessPolicyReasonTooManyRules, "the policies of pod "+name+" have "+p.excess())
 		}
 	}
 	accepted := condition.True(configv1.AccessPolicyAccepted, configv1.AccessPolicyReasonAccepted, "the policy is valid")
 	if p.Problem != "" {
 		accepted = condition.False(configv1.AccessPolicyAccepted, configv1.AccessPolicyReasonInvalid,
-			"the policy allows no caller until it is fixed, and still isolates the pods that match the valid terms of its selector: "+p.Problem)
+			"the policy "+p.invalidEffect()+" until it is fixed, and still isolates the pods that match the valid terms of its selector: "+p.Problem)
 	}
 	protected := p.protected(pods)
 	if !p.MeshEnabled || p.Exclusion != "" {
@@ -66,7 +73,24 @@ func (p AccessPolicy) Status() *configv1.AccessPolicyStatus {
 	}
 }
 
-func (p AccessPolicy) protected(pods *configv1.AccessPolicyPods) metav1.Condition {
+func (p PodPolicy) invalidEffect() string {
+	switch {
+	case p.Kind == object.EgressPolicy:
+		return "allows no destination"
+	case p.DeniesAll:
+		return "denies every call"
+	}
+	return "allows no caller"
+}
+
+func (p PodPolicy) excess() string {
+	if p.Kind == object.EgressPolicy {
+		return fmt.Sprintf("more than %d pairs of destination and port, and the excess is denied; use wildcards or wider CIDRs", mesh.MaxOutside)
+	}
+	return fmt.Sprintf("Deny, http and grpc rules of a size above %d, so some allowed calls are denied; combine paths with {name} or /*", mesh.MaxRuleSize)
+}
+
+func (p PodPolicy) protected(pods *configv1.AccessPolicyPods) metav1.Condition {
 	const kind = configv1.AccessPolicyProtected
 	switch {
 	case !p.MeshEnabled:
@@ -78,16 +102,19 @@ func (p AccessPolicy) protected(pods *configv1.AccessPolicyPods) metav1.Conditio
 	case pods.Selected == 0: // not a fault, because a Job or a scaled-down Deployment has no pods
 		return condition.True(kind, configv1.AccessPolicyReasonNoPods, "spec.podSelector matches no pod in the namespace")
 	case pods.Unprotected > 0:
-		first := pods.UnprotectedPods[0]
+		first, effect := pods.UnprotectedPods[0], "accept every caller"
+		if p.Kind == object.EgressPolicy {
+			effect = "reach every destination"
+		}
 		return condition.False(kind, configv1.AccessPolicyReasonPodsNotMeshed, fmt.Sprintf(
-			`%d of %d selected pods are not in the mesh and accept every caller, such as %s (%s); "aetherctl get workloads" gives the fix`,
-			pods.Unprotected, pods.Selected, first.Name, first.Reason))
+			`%d of %d selected pods are not in the mesh and %s, such as %s (%s); "aetherctl get workloads" gives the fix`,
+			pods.Unprotected, pods.Selected, effect, first.Name, first.Reason))
 	}
 	return condition.True(kind, configv1.AccessPolicyReasonProtected, "all selected pods are in the mesh")
 }
 
 // Requirements returns the records of the selected, enrolled pods, with one entry for each node.
-func (p AccessPolicy) Requirements() []Requirement {
+func (p PodPolicy) Requirements() []Requirement {
 	var list []Requirement
 	index := map[scope.Scope]int{}
 	for _, name := range slices.Sorted(maps.Keys(p.Pods)) {
@@ -98,7 +125,8 @@ func (p AccessPolicy) Requirements() []Requirement {
 		if _, listed := index[pod.Node]; !listed {
 			index[pod.Node], list = len(list), append(list, Requirement{Scope: pod.Node})
 		}
-		list[index[pod.Node]].Resources = append(list[index[pod.Node]].Resources, pod.Record)
+		r := &list[index[pod.Node]]
+		r.Resources, r.NeedsRules = append(r.Resources, pod.Record), r.NeedsRules || pod.NeedsRules
 	}
 	for i := range list {
 		list[i].Resources = resource.SortNames(list[i].Resources)

@@ -1,0 +1,133 @@
+package mesh
+
+import (
+	"net/http"
+	"slices"
+
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
+	rbacconfigv3 "github.com/envoyproxy/go-control-plane/envoy/config/rbac/v3"
+	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
+	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/rbac/v3"
+	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
+	sslv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/ssl/v3"
+	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
+
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/mesh"
+)
+
+// This file translates [mesh.Rules.Decide] for HTTP requests. The rules are in the pod's route scope, so a change
+// applies to the next request and closes no connection.
+
+// requestRules returns the settings of the filter that checks the pod's requests.
+func (p Pod) requestRules(b *builder) wire.Message {
+	if p.Access == nil || p.Access.Rules == nil && p.Access.Audit == nil {
+		return &routev3.FilterConfig{Disabled: true}
+	}
+	m := newRequestMatcher(b)
+	return &rbacv3.RBACPerRoute{Rbac: &rbacv3.RBAC{Matcher: m.decide(p.Access.Rules), ShadowMatcher: m.decide(p.Access.Audit)}}
+}
+
+// requestMatcher holds the inputs of the rules. A request arrives with mutual TLS, whose SNI is the port that
+// Envoy dials, or through the relay.
+type requestMatcher struct {
+	b                     *builder
+	direct, relayed       callInputs
+	method, path, upgrade *input
+}
+
+func newRequestMatcher(b *builder) requestMatcher {
+	header := func(name string) *input {
+		return b.MatcherExtension("header", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: name})
+	}
+	return requestMatcher{
+		b:      b,
+		direct: byIdentity(b.MatcherExtension("san", &sslv3.UriSanInput{}), b.MatcherExtension("sni", &inputv3.ServerNameInput{})), relayed: relayedCall(b),
+		method: header(":method"), path: header(":path"), upgrade: header(hcm.ClientUpgradeHeader),
+	}
+}
+
+// decide returns nil for nil rules. Envoy denies a request that no entry matches.
+func (m requestMatcher) decide(r *mesh.Rules) *matchv3.Matcher {
+	if r == nil {
+		return nil
+	}
+	var entries []*rule
+	only := func(when *predicate, v mesh.Visibility) {
+		entries = append(entries, &rule{Predicate: when, OnMatch: &matchv3.Matcher_OnMatch{
+			OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: m.orDeny(m.entries(r, v))},
+		}})
+	}
+	var requests []mesh.RequestMatch
+	for _, one := range slices.Concat(r.Allow, r.Deny) {
+		requests = append(requests, one.Requests...)
+	}
+	if len(requests) > 0 {
+		otherUpgrade := allOf(matches(m.upgrade, regex(`\C+`)), not(matches(m.upgrade, anyCase("websocket"))))
+		only(anyOf(matches(m.method, exact(http.MethodConnect)), otherUpgrade), mesh.Opaque)
+	}
+	if slices.ContainsFunc(requests, func(r mesh.RequestMatch) bool { return len(r.Paths) > 0 }) {
+		only(anyOf(not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath)), mesh.MethodOnly)
+	}
+	return m.orDeny(append(entries, m.entries(r, mesh.Visible)...))
+}
+
+// orDeny ends a list of entries with a denial. Without it, Envoy would continue with the enclosing list.
+func (m requestMatcher) orDeny(entries []*rule) *matchv3.Matcher {
+	list := matcherList(entries...)
+	list.OnNoMatch = m.action(hcm.NoRule, rbacconfigv3.RBAC_DENY)
+	return list
+}
+
+// entries returns the rules in the order of their precedence, for requests with a visibility.
+func (m requestMatcher) entries(r *mesh.Rules, v mesh.Visibility) (entries []*rule) {
+	add := func(rules []mesh.Rule, action rbacconfigv3.RBAC_Action) {
+		deny := action == rbacconfigv3.RBAC_DENY
+		for _, whole := range rules {
+			if one, possible := whole.Reduce(v, deny); possible {
+				entries = append(entries, &rule{Predicate: allOf(m.from(one), m.requests(one.Requests, deny)), OnMatch: m.action(one.Name, action)})
+			}
+		}
+	}
+	add(r.Deny, rbacconfigv3.RBAC_DENY)
+	if len(r.Grants) > 0 {
+		entries = append(entries, &rule{Predicate: anyOf(m.direct.anyGrant(r.Grants), m.relayed.anyGrant(r.Grants)), OnMatch: m.action(hcm.WholePort, rbacconfigv3.RBAC_ALLOW)})
+	}
+	add(r.Allow, rbacconfigv3.RBAC_ALLOW)
+	if len(r.Allow) > 0 { // lets the response tell a caller that may send other requests from one that may send none
+		entries = append(entries, &rule{Predicate: anyOf(each(r.Allow, m.from)...), OnMatch: m.action(hcm.OtherRequests, rbacconfigv3.RBAC_DENY)})
+	}
+	return entries
+}
+
+func (m requestMatcher) action(name string, action rbacconfigv3.RBAC_Action) *matchv3.Matcher_OnMatch {
+	return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{
+		Action: m.b.MatcherExtension("action", &rbacconfigv3.Action{Name: name, Action: action}),
+	}}
+}
+
+func (m requestMatcher) from(r mesh.Rule) *predicate {
+	via := func(in callInputs) *predicate {
+		return allOf(anyOf(each(r.Ports, in.isPort)...), anyOf(each(r.Principals, in.isCaller)...))
+	}
+	return anyOf(via(m.direct), via(m.relayed))
+}
+
+// requests returns nil if the list matches all requests.
+func (m requestMatcher) requests(list []mesh.RequestMatch, deny bool) *predicate {
+	method := exact
+	if deny {
+		method = anyCase
+	}
+	return anyOf(each(list, func(r mesh.RequestMatch) *predicate {
+		return allOf(
+			anyOf(each(r.Methods, func(name string) *predicate { return matches(m.method, method(name)) })...),
+			anyOf(each(r.Paths, func(p mesh.PathPattern) *predicate { return m.hasPath(p.Expression(deny)) })...))
+	})...)
+}
+
+// hasPath ignores the query. \C also matches bytes that are not UTF-8.
+func (m requestMatcher) hasPath(expression string) *predicate {
+	return matches(m.path, regex(`(?:`+expression+`)(?:\?\C*)?`))
+}

@@ -1,0 +1,121 @@
+package mesh
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+)
+
+// The mesh passes paths on unchanged, and applications decode and normalize them in different ways. An Allow
+// rule therefore matches one spelling of a path, and a Deny rule matches all of them (ADR 0080).
+
+// The parts of the regular expressions, which match a path without its query and ignore case.
+const (
+	encoded   = `%(?:25)*` // starts a byte that is percent-encoded once or more
+	separator = `(?:[/\\]|` + encoded + `(?:2f|5c))`
+	dot       = `(?:\.|` + encoded + `2e)`
+	semicolon = `(?:;|` + encoded + `3b)`
+	cutOff    = encoded + `(?:3f|23)` // ends the path for a server that parses it again after decoding
+	rest      = `[^?]*`
+	// ignored is what some servers remove from the end of a segment: spaces and parameters.
+	ignored = `(?:` + encoded + `20)*(?:` + semicolon + `[^/?]*)?`
+	// plainByte is a byte that is no separator, query or percent sign, however often it is decoded.
+	plainByte = `(?:[^/\\?%;]|%(?:2[1246-9a-e]|3[acde]|40|5[bdef]|60|7[b-e]|[89a-f][0-9a-f]))`
+)
+
+// A path is clear if it matches WellFormedPath and not AmbiguousPath.
+const (
+	WellFormedPath = `/(?:[^\x00-\x20\x7f%?#]|%[0-9A-Fa-f]{2})*`
+	// AmbiguousPath matches dot segments, and encoded control characters, letters, digits and overlong UTF-8.
+	AmbiguousPath = `(?i:` + rest + `(?:` + separator + dot + `{1,2}(?:(?:` + separator + `|` + semicolon + `|` + cutOff + `|` + encoded + `20)` + rest + `)?|` +
+		encoded + `(?:[01][0-9a-f]|3[0-9]|[46][1-9a-f]|[57][0-9a]|c[01])` + rest + `))`
+)
+
+var wellFormedPath, ambiguousPath = whole(WellFormedPath), whole(AmbiguousPath)
+
+func whole(expression string) *regexp.Regexp { return regexp.MustCompile(`^(?:` + expression + `)$`) }
+
+// IsClearPath reports whether a path without its query names the same segments for every application.
+func IsClearPath(path string) bool {
+	return utf8.ValidString(path) && wellFormedPath.MatchString(path) && !ambiguousPath.MatchString(path)
+}
+
+// PathPattern is a path of an AccessPolicy. A segment in braces matches any one segment, and a final "/*" matches
+// the path before it and all paths below.
+type PathPattern string
+
+var pathPattern = whole(`(?:/(?:(?:[-A-Za-z0-9._~!$&()+,=:@]|%[0-9A-Fa-f]{2})+|\{[A-Za-z0-9_-]+\}))*(?:/\*?)?`)
+
+// IsValid reports whether the pattern has the syntax that the other methods require.
+func (p PathPattern) IsValid() bool { return p != "" && pathPattern.MatchString(string(p)) }
+
+// Matches reports whether the pattern of an Allow or a Deny rule matches a clear path.
+func (p PathPattern) Matches(path string, deny bool) bool {
+	return whole(p.Expression(deny)).MatchString(path)
+}
+
+// Expression returns the regular expression for the clear paths that the pattern of an Allow or a Deny rule matches.
+func (p PathPattern) Expression(deny bool) string {
+	text, below := strings.CutSuffix(string(p), "/*")
+	segments := strings.Split(text, "/")[1:]
+	if deny {
+		return anySpelling(segments, below)
+	}
+	var b strings.Builder
+	for _, s := range segments {
+		if b.WriteByte('/'); strings.HasPrefix(s, "{") {
+			b.WriteString(`(?i:` + plainByte + `(?:` + plainByte + `|;|%20|%3b)*)`)
+		} else {
+			b.WriteString(percentEncoded.ReplaceAllString(regexp.QuoteMeta(s), `(?i:$0)`))
+		}
+	}
+	if below {
+		b.WriteString(`(?:/` + rest + `)?`)
+	}
+	return b.String()
+}
+
+var percentEncoded = regexp.MustCompile(`%..`)
+
+func anySpelling(segments []string, below bool) string {
+	const gap = `(?:` + separator + ignored + `)`
+	var b strings.Builder
+	for _, s := range segments {
+		if strings.HasPrefix(s, "{") {
+			b.WriteString(gap + `+[^/?]+`)
+			continue
+		}
+		decoded, _ := url.PathUnescape(s) // the pattern is valid
+		for part := range strings.FieldsFuncSeq(decoded, func(r rune) bool { return r == '/' || r == '\\' }) {
+			b.WriteString(gap + `+` + anyEncoding(part) + ignored)
+		}
+	}
+	if below {
+		return `(?i:` + b.String() + `(?:(?:` + separator + `|` + cutOff + `)` + rest + `)?)`
+	}
+	return `(?i:` + b.String() + gap + `*(?:` + cutOff + rest + `)?)`
+}
+
+// anyEncoding omits encoded letters and digits, because a path with one is not clear.
+func anyEncoding(text string) string {
+	var b strings.Builder
+	for text != "" {
+		r, size := utf8.DecodeRuneInString(text)
+		char, escapes := text[:size], ""
+		text = text[size:]
+		for _, c := range []byte(char) {
+			escapes += fmt.Sprintf("%s%02x", encoded, c)
+		}
+		switch {
+		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9':
+			b.WriteString(char)
+		case r == utf8.RuneError, r == '?', r == '%':
+			b.WriteString(escapes)
+		default:
+			b.WriteString(`(?:` + regexp.QuoteMeta(char) + `|` + escapes + `)`)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,161 @@
+package mesh
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spiffe/go-spiffe/v2/spiffeid"
+
+	meshv1 "aether.io/aether/api/mesh/v1"
+)
+
+// Policies holds the parts of a Workload record that come from the pod's policies.
+type Policies struct {
+	Rules, Audit        *Rules  // the enforced AccessPolicies, and all of them if some are in audit mode
+	Egress, EgressAudit *Egress // the same for EgressPolicies
+}
+
+// Encode sets the fields of a record. An agent of 0.2.0 reads only the field access, which allows no more than Rules.
+func (p Policies) Encode(w *meshv1.Workload) {
+	if r := p.Rules; r != nil {
+		w.Strict, w.Access = true, &meshv1.Access{Grants: encodeGrants(r.Unconditional())}
+		if len(r.Allow)+len(r.Deny) > 0 {
+			w.Rules = r.encode()
+		}
+	}
+	w.Audit, w.Egress, w.EgressAudit, w.KnowsRules = p.Audit.encode(), p.Egress.encode(), p.EgressAudit.encode(), true
+}
+
+func encodeGrants(grants []Grant) (out []*meshv1.Grant) {
+	for _, g := range grants {
+		out = append(out, &meshv1.Grant{Principal: g.Principal, Port: g.Port})
+	}
+	return out
+}
+
+func (r *Rules) encode() *meshv1.Rules {
+	if r == nil {
+		return nil
+	}
+	return &meshv1.Rules{Grants: encodeGrants(r.Grants), Allow: encodeRules(r.Allow), Deny: encodeRules(r.Deny)}
+}
+
+func encodeRules(rules []Rule) (out []*meshv1.Rule) {
+	for _, rule := range rules {
+		m := &meshv1.Rule{Name: rule.Name, Principals: rule.Principals, Ports: rule.Ports}
+		for _, r := range rule.Requests {
+			m.Requests = append(m.Requests, &meshv1.RequestMatch{Methods: r.Methods, Paths: Strings[string](r.Paths)})
+		}
+		out = append(out, m)
+	}
+	return out
+}
+
+// Strings converts a list to another string type.
+func Strings[To, From ~string](list []From) (out []To) {
+	for _, s := range list {
+		out = append(out, To(s))
+	}
+	return out
+}
+
+func (e *Egress) encode() *meshv1.Egress {
+	if e == nil {
+		return nil
+	}
+	m := &meshv1.Egress{}
+	for _, d := range e.Allow {
+		m.Allow = append(m.Allow, &meshv1.Outside{Host: d.Host, Port: d.Port})
+	}
+	return m
+}
+
+// DecodePolicies reads and checks the policies of a record. The error names the first invalid field.
+func DecodePolicies(w *meshv1.Workload) (Policies, error) {
+	var d decoder
+	p := Policies{
+		Rules: d.rules("rules", w.GetRules()), Audit: d.rules("audit", w.GetAudit()),
+		Egress: d.egress("egress", w.GetEgress()), EgressAudit: d.egress("egress_audit", w.GetEgressAudit()),
+	}
+	if p.Rules == nil && w.GetAccess() != nil {
+		p.Rules = d.rules("access", &meshv1.Rules{Grants: w.GetAccess().GetGrants()})
+	}
+	return p, d.err
+}
+
+// decoder keeps the first error. Names and principals become part of Envoy's expressions, so it checks their syntax.
+type decoder struct{ err error }
+
+var (
+	ruleName    = regexp.MustCompile(`^[-a-z0-9./\[\]]+$`)
+	outsideName = regexp.MustCompile(`^(?:\*\.)?[-a-z0-9_.]{1,253}$`)
+)
+
+func (d *decoder) require(ok bool, path, problem string) {
+	if !ok && d.err == nil {
+		d.err = fmt.Errorf("%s: %s", path, problem)
+	}
+}
+
+func (d *decoder) grant(path string, g Grant) {
+	_, err := spiffeid.FromString(strings.TrimSuffix(g.Principal, "/"))
+	d.require(err == nil, path+".principal", fmt.Sprint(err))
+	d.require(g.Port <= 65535, path+".port", fmt.Sprintf("%d is above 65535", g.Port))
+}
+
+func (d *decoder) rules(path string, m *meshv1.Rules) *Rules {
+	if m == nil {
+		return nil
+	}
+	r := &Rules{Allow: d.ruleList(path+".allow", m.GetAllow()), Deny: d.ruleList(path+".deny", m.GetDeny())}
+	for i, g := range m.GetGrants() {
+		r.Grants = append(r.Grants, Grant{Principal: g.GetPrincipal(), Port: g.GetPort()})
+		d.grant(fmt.Sprintf("%s.grants[%d]", path, i), r.Grants[i])
+	}
+	d.require(len(r.Grants) <= MaxGrants, path, fmt.Sprintf("%d grants exceed the limit of %d", len(r.Grants), MaxGrants))
+	d.require(r.Size() <= MaxRuleSize, path, fmt.Sprintf("rules of size %d exceed the limit of %d", r.Size(), MaxRuleSize))
+	slices.SortFunc(r.Grants, Grant.Compare)
+	r.Grants = slices.Compact(r.Grants)
+	return r
+}
+
+func (d *decoder) ruleList(list string, rules []*meshv1.Rule) (out []Rule) {
+	for i, m := range rules {
+		path, rule := fmt.Sprintf("%s[%d]", list, i), Rule{Name: m.GetName(), Principals: m.GetPrincipals(), Ports: m.GetPorts()}
+		d.require(ruleName.MatchString(rule.Name), path+".name", fmt.Sprintf("%q is not the name of a rule", rule.Name))
+		d.require(len(rule.Principals) > 0, path+".principals", "must not be empty")
+		for _, g := range rule.Grants() {
+			d.grant(path, g)
+		}
+		for _, r := range m.GetRequests() {
+			match := RequestMatch{Methods: r.GetMethods(), Paths: Strings[PathPattern](r.GetPaths())}
+			for _, p := range match.Paths {
+				d.require(p.IsValid(), path+".requests", fmt.Sprintf("%q is not a path pattern", p))
+			}
+			d.require(len(rule.Ports) > 0, path+".ports", "must not be empty in a rule with requests")
+			rule.Requests = append(rule.Requests, match)
+		}
+		out = append(out, rule)
+	}
+	return out
+}
+
+func (d *decoder) egress(path string, m *meshv1.Egress) *Egress {
+	if m == nil {
+		return nil
+	}
+	e := &Egress{}
+	d.require(len(m.GetAllow()) <= MaxOutside, path, fmt.Sprintf("%d destinations exceed the limit of %d", len(m.GetAllow()), MaxOutside))
+	for i, o := range m.GetAllow() {
+		one := Outside{Host: o.GetHost(), Port: o.GetPort()}
+		_, isRange := one.Range()
+		d.require((isRange || outsideName.MatchString(one.Host)) && one.Port <= 65535, fmt.Sprintf("%s.allow[%d]", path, i),
+			fmt.Sprintf("%q and %d are not a hostname or CIDR and a port", one.Host, one.Port))
+		e.Allow = append(e.Allow, one)
+	}
+	slices.SortFunc(e.Allow, Outside.Compare)
+	e.Allow = slices.Compact(e.Allow)
+	return e
+}

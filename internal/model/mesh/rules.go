@@ -1,0 +1,192 @@
+package mesh
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// MaxRuleSize limits the [Rules.Size] of one pod.
+const MaxRuleSize = 256
+
+// Envoy needs about as much memory for one grant as for these numbers of paths, or of callers and ports in a rule.
+const (
+	pathsPerGrant   = 2
+	callersPerGrant = 16
+)
+
+// Rules is the sum of the AccessPolicies of a pod. It allows the calls that match a grant or an Allow rule, and
+// no Deny rule. Nil allows all calls.
+type Rules struct {
+	Grants []Grant `json:"grants,omitempty"` // sorted
+	Allow  []Rule  `json:"allow,omitempty"`  // each has Requests
+	Deny   []Rule  `json:"deny,omitempty"`
+}
+
+// Rule matches calls to a pod.
+type Rule struct {
+	Name       string         `json:"name"`            // the policy and the field, such as db/rules[0]
+	Principals []string       `json:"principals"`      // as in Grant
+	Ports      []uint32       `json:"ports,omitempty"` // empty means all ports
+	Requests   []RequestMatch `json:"requests,omitempty"`
+}
+
+// RequestMatch matches the HTTP requests that have any of its methods and any of its paths. An empty list
+// matches all.
+type RequestMatch struct {
+	Methods []string      `json:"methods,omitempty"`
+	Paths   []PathPattern `json:"paths,omitempty"`
+}
+
+// Grants returns the pairs of the rule's callers and ports.
+func (r Rule) Grants() (grants []Grant) {
+	for _, principal := range r.Principals {
+		if len(r.Ports) == 0 {
+			grants = append(grants, Grant{Principal: principal})
+		}
+		for _, port := range r.Ports {
+			grants = append(grants, Grant{Principal: principal, Port: port})
+		}
+	}
+	return grants
+}
+
+// Size estimates the memory of the rule in Envoy, as a number of grants.
+func (r Rule) Size() int {
+	paths := 0
+	for _, m := range r.Requests {
+		paths += max(1, len(m.Paths))
+	}
+	return max(1, paths/pathsPerGrant+len(r.Principals)*max(1, len(r.Ports))/callersPerGrant)
+}
+
+// Size returns the size of the Allow and Deny rules.
+func (r *Rules) Size() (n int) {
+	if r != nil {
+		for _, rule := range slices.Concat(r.Allow, r.Deny) {
+			n += rule.Size()
+		}
+	}
+	return n
+}
+
+func (r *Rules) requestRules() []Rule {
+	if r == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Concat(r.Allow, r.Deny), func(rule Rule) bool { return len(rule.Requests) == 0 })
+}
+
+// streams returns the TCP connections that the rules allow. Envoy cannot read the requests in them, so every
+// Deny rule applies to all connections of its callers and ports.
+func (r *Rules) streams() (streams []Stream) {
+	if r == nil {
+		return []Stream{{}}
+	}
+	var denied []Grant
+	for _, rule := range r.Deny {
+		denied = append(denied, rule.Grants()...)
+	}
+	for _, g := range r.Grants {
+		if anyCovers(denied, g) {
+			continue
+		}
+		s := Stream{Grant: g}
+		for _, d := range denied {
+			if both, overlap := d.intersect(g); overlap {
+				s.Except = append(s.Except, both)
+			}
+		}
+		slices.SortFunc(s.Except, Grant.Compare)
+		s.Except = slices.Compact(s.Except)
+		streams = append(streams, s)
+	}
+	return streams
+}
+
+// Unconditional returns the grants that no Deny rule limits. They are all that an agent of 0.2.0 can enforce.
+func (r *Rules) Unconditional() (grants []Grant) {
+	for _, s := range r.streams() {
+		if len(s.Except) == 0 {
+			grants = append(grants, s.Grant)
+		}
+	}
+	return grants
+}
+
+// Call is an HTTP request or a TCP connection to a pod.
+type Call struct {
+	Identity string // the caller's SPIFFE ID
+	Port     uint32
+	// Method is empty for a connection that is not parsed as HTTP. Path has no query, and Upgrade is that header.
+	Method, Path, Upgrade string
+}
+
+// Visibility is how much of a call the rules can rely on.
+type Visibility uint8
+
+// Values of Visibility. An Allow rule matches only what is visible, and a Deny rule assumes the worst of the rest.
+const (
+	Opaque     Visibility = iota // a TCP connection, or a request after which further bytes pass unparsed
+	MethodOnly                   // applications disagree about the path; see [IsClearPath]
+	Visible
+)
+
+// Visibility classifies the call. A WebSocket is visible, because Envoy passes its bytes only once the
+// application has switched protocols.
+func (c Call) Visibility() Visibility {
+	switch {
+	case c.Method == "", c.Method == http.MethodConnect, c.Upgrade != "" && !strings.EqualFold(c.Upgrade, "websocket"):
+		return Opaque
+	case !IsClearPath(c.Path):
+		return MethodOnly
+	}
+	return Visible
+}
+
+// Reduce returns what is left to check of a rule for calls with a visibility, or false if it matches none of them.
+func (r Rule) Reduce(v Visibility, deny bool) (Rule, bool) {
+	if v == Visible || len(r.Requests) == 0 {
+		return r, true
+	}
+	requests := r.Requests
+	if r.Requests = nil; v == Opaque {
+		return r, deny
+	}
+	for _, m := range requests {
+		if deny || len(m.Paths) == 0 {
+			r.Requests = append(r.Requests, RequestMatch{Methods: m.Methods})
+		}
+	}
+	return r, len(r.Requests) > 0
+}
+
+// Matches reports whether an Allow or a Deny rule matches a call, as Envoy decides it.
+func (r Rule) Matches(c Call, deny bool) bool {
+	r, possible := r.Reduce(c.Visibility(), deny)
+	if !possible || !anyCovers(r.Grants(), Grant{Principal: c.Identity, Port: c.Port}) {
+		return false
+	}
+	method := func(m string) bool { return m == c.Method || deny && strings.EqualFold(m, c.Method) }
+	path := func(p PathPattern) bool { return p.Matches(c.Path, deny) }
+	return len(r.Requests) == 0 || slices.ContainsFunc(r.Requests, func(m RequestMatch) bool {
+		return (len(m.Methods) == 0 || slices.ContainsFunc(m.Methods, method)) && (len(m.Paths) == 0 || slices.ContainsFunc(m.Paths, path))
+	})
+}
+
+// Decide reports whether the rules allow a call. rule names the Allow or Deny rule that decides, if one does.
+func (r *Rules) Decide(c Call) (allowed bool, rule string) {
+	if r == nil {
+		return true, ""
+	}
+	if i := slices.IndexFunc(r.Deny, func(d Rule) bool { return d.Matches(c, true) }); i >= 0 {
+		return false, r.Deny[i].Name
+	}
+	if anyCovers(r.Grants, Grant{Principal: c.Identity, Port: c.Port}) {
+		return true, ""
+	}
+	if i := slices.IndexFunc(r.Allow, func(a Rule) bool { return a.Matches(c, false) }); i >= 0 {
+		return true, r.Allow[i].Name
+	}
+	return false, ""
+}

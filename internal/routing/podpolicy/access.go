@@ -1,0 +1,125 @@
+package podpolicy
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/mesh"
+)
+
+func (p *Policy) addAccess(spec configv1.AccessPolicySpec, trustDomain string) {
+	for i, r := range spec.Allow {
+		rule := configv1.AccessPolicyRule{From: r.From, Ports: r.Ports}
+		p.Allow = append(p.Allow, ruleOf(fmt.Sprintf("%s/allow[%d]", p.Name, i), rule, trustDomain))
+	}
+	for i, r := range spec.Rules {
+		if rule := ruleOf(fmt.Sprintf("%s/rules[%d]", p.Name, i), r, trustDomain); r.Action == configv1.AccessAllow {
+			p.Allow = append(p.Allow, rule)
+		} else {
+			p.Deny = append(p.Deny, rule)
+		}
+	}
+	p.Isolates = len(p.Allow) > 0 || len(p.Deny) == 0
+}
+
+func anyCaller(trustDomain string) string { return "spiffe://" + trustDomain + "/" }
+
+func ruleOf(name string, r configv1.AccessPolicyRule, trustDomain string) mesh.Rule {
+	rule, deny := mesh.Rule{Name: name}, r.Action == configv1.AccessDeny
+	for _, from := range r.From {
+		principal := anyCaller(trustDomain)
+		if from.Namespace != configv1.AnyNamespace {
+			principal += "ns/" + from.Namespace + "/sa/"
+		}
+		if from.ServiceAccount != nil {
+			principal += *from.ServiceAccount
+		}
+		rule.Principals = append(rule.Principals, principal)
+	}
+	if deny && len(r.From) == 0 {
+		rule.Principals = []string{anyCaller(trustDomain)}
+	}
+	for _, port := range r.Ports {
+		rule.Ports = append(rule.Ports, uint32(port))
+	}
+	for _, h := range r.HTTP {
+		rule.Requests = append(rule.Requests, mesh.RequestMatch{Methods: h.Methods, Paths: mesh.Strings[mesh.PathPattern](h.Paths)})
+	}
+	for _, g := range r.GRPC {
+		rule.Requests = append(rule.Requests, grpcMatch(g, deny))
+	}
+	return rule
+}
+
+// grpcMatch ignores the content type, and for a Deny rule also the HTTP method, because many servers offer the
+// same paths over gRPC-Web and Connect.
+func grpcMatch(g configv1.GRPCAccess, deny bool) mesh.RequestMatch {
+	m, methods := mesh.RequestMatch{Methods: []string{http.MethodPost}}, []string{"{method}"}
+	if deny {
+		m.Methods, methods = nil, []string{"*"}
+	}
+	if len(g.Methods) > 0 {
+		methods = g.Methods
+	}
+	for _, method := range methods {
+		m.Paths = append(m.Paths, mesh.PathPattern("/"+g.Service+"/"+method))
+	}
+	return m
+}
+
+// Access is the sum of the AccessPolicies that select a pod.
+type Access struct {
+	Rules, Audit *mesh.Rules // as in [mesh.Policies]
+	// ByDefault is the namespace's default if it applies, because no policy isolates the pod. Otherwise it is empty.
+	ByDefault mesh.DefaultAccess
+	// TooManyGrants and TooManyRules mean that the policies exceed mesh.MaxGrants or mesh.MaxRuleSize. The sum
+	// then allows less, starting with the last policy.
+	TooManyGrants, TooManyRules bool
+}
+
+// SumAccess combines the policies of a pod, which must be sorted by name. An empty default allows.
+func SumAccess(policies []Policy, byDefault mesh.DefaultAccess, trustDomain string) (a Access) {
+	if !slices.ContainsFunc(policies, isolates) {
+		if a.ByDefault = cmp.Or(byDefault, mesh.DefaultAllow); a.ByDefault != mesh.DefaultAllow {
+			policies = append(slices.Clip(policies), Policy{Isolates: true, Audit: a.ByDefault == mesh.DefaultAudit})
+		}
+	}
+	enforced, all := byMode(policies)
+	a.Rules, a.Audit = a.sum(enforced, trustDomain), a.sum(all, trustDomain)
+	return a
+}
+
+func isolates(p Policy) bool { return p.Isolates }
+
+func (a *Access) sum(policies []Policy, trustDomain string) *mesh.Rules {
+	if len(policies) == 0 {
+		return nil
+	}
+	rules, grants := &mesh.Rules{}, newBounded[mesh.Grant](mesh.MaxGrants)
+	for _, p := range policies {
+		rules.Deny = append(rules.Deny, p.Deny...)
+	}
+	size := rules.Size()
+	if size > mesh.MaxRuleSize { // omitting a Deny rule would allow more
+		a.TooManyRules = true
+		return &mesh.Rules{}
+	}
+	if !slices.ContainsFunc(policies, isolates) {
+		grants.add(mesh.Grant{Principal: anyCaller(trustDomain)})
+	}
+	for _, p := range policies {
+		for _, rule := range p.Allow {
+			if len(rule.Requests) == 0 {
+				grants.add(rule.Grants()...)
+			} else if size += rule.Size(); size <= mesh.MaxRuleSize {
+				rules.Allow = append(rules.Allow, rule)
+			}
+		}
+	}
+	rules.Grants = grants.sorted(mesh.Grant.Compare)
+	a.TooManyGrants, a.TooManyRules = a.TooManyGrants || grants.exceeded, a.TooManyRules || size > mesh.MaxRuleSize
+	return rules
+}
