@@ -82,6 +82,15 @@ const (
 	InboundPort = 18008 // mutual TLS from peers; the SNI is the target port in decimal
 )
 
+// Loopback ports on which it also listens in a pod that an EgressPolicy selects, in Slot 0.
+const (
+	EgressWebPort = 18005 // receives connections to the WebPorts of outside addresses
+	EgressPort    = 18006 // receives connections to their other ports
+)
+
+// WebPorts returns the ports at which an EgressPolicy's hostname allows only TLS and HTTP.
+func WebPorts() []uint16 { return []uint16{80, 443} }
+
 // SocketMark marks the sockets that Envoy opens inside a pod, so that they bypass capture.
 const SocketMark = 0x1ae7
 

@@ -15,4 +15,6 @@ type Sets struct {
 	// NodePorts are captured at all Nodes. Their address is the unspecified one of their IP family.
 	NodePorts []netip.AddrPort `json:"nodePorts,omitempty"`
 	Nodes     []netip.Addr     `json:"nodes,omitempty"`
+	// Cluster lists the addresses that EgressPolicies do not apply to. It is empty unless a pod of the node has one.
+	Cluster []netip.Addr `json:"cluster,omitempty"`
 }
