@@ -44,6 +44,9 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 	if len(t.streamTags) > 0 {
 		count(logType(connected, false), openStreams(t.streamTags))
 	}
+	if t.inbound {
+		logs = append(logs, t.callLogger(&p))
+	}
 	logs = append(logs, t.live.loggers(&p, t.tcp)...)
 	return logs, p.Err()
 }

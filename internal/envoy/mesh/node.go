@@ -27,6 +27,7 @@ type Node struct {
 	Pods       []Pod
 	Identities []string                     // those that have an SVID, sorted
 	Telemetry  map[string]*meshv1.Telemetry // by namespace; all telemetry is off in a namespace without an entry
+	Watched    []string                     // namespaces whose calls Envoy streams to the agent
 }
 
 // Resources returns the shared clusters, the sampling scopes and the runtime layer.
@@ -71,6 +72,9 @@ func (n Node) runtime() envoy.Runtime {
 	r := envoy.Runtime{
 		AccessLogs: map[string]envoy.AccessLog{}, Traces: map[string]float64{}, JoinTraces: map[string]bool{},
 		PodStats: map[string]bool{}, Gates: map[string]bool{},
+	}
+	for _, namespace := range n.Watched {
+		r.Gates[hcm.CallLog+namespace] = true
 	}
 	for _, p := range n.Pods {
 		p.setGates(r.Gates)

@@ -26,9 +26,11 @@ import (
 	"aether.io/aether/internal/mesh/agent/rpc"
 	"aether.io/aether/internal/mesh/agent/svidstore"
 	"aether.io/aether/internal/mesh/agent/warning"
+	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/mesh/install"
 	"aether.io/aether/internal/mesh/netns"
+	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
@@ -64,6 +66,8 @@ type agent struct {
 	conditions           *condition.Writer
 	warnings             *warning.Sender
 	budget               *budget.Enforcer
+	watcher              *watch.Watcher
+	auditor              *watch.Auditor
 	meshFile             *meshfile.Source
 	reconciler           *reconcile.Reconciler
 	plugin               *cni.Server
@@ -92,7 +96,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err := a.setupHandover(ctx); err != nil {
 		return err
 	}
-	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupBudget, a.setupPlugin} {
+	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupBudget, a.setupWatch, a.setupPlugin} {
 		if err := setup(); err != nil {
 			return err
 		}
@@ -109,6 +113,8 @@ func Run(ctx context.Context, c Config) (err error) {
 		{Name: "pod conditions", Run: a.conditions.Run},
 		{Name: "pod warnings", Run: a.warnings.Run},
 		{Name: "pod budgets", Run: a.budget.Run},
+		{Name: "traffic watches", Run: a.watcher.Run},
+		{Name: "plaintext audit", Run: a.auditor.Run},
 		{Name: "MeshConfig files", Run: a.meshFile.Run},
 		{Name: "reconciler", Run: a.reconciler.Run},
 		{Name: "kernel check", Run: a.kernel.retry},
@@ -159,7 +165,7 @@ func (a *agent) setupReconciler() (err error) {
 		OpenStreams: func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
 		Plan:        plan.Config{Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != "", Preload: a.preloadBudget()},
 		Sandboxes:   sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
-		Pods: a.kernel.Node, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,
+		Pods: a.kernel.Node, TargetsChanged: a.targetsChanged, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,
 	})
 	return err
 }
@@ -189,6 +195,7 @@ func (a *agent) pages() map[string]inspect.Page {
 	return map[string]inspect.Page{
 		PodsPath:         func(*http.Request) (any, error) { return a.reconciler.Pods(), nil },
 		DestinationsPath: func(*http.Request) (any, error) { return a.reconciler.Destinations(), nil },
+		observe.Path:     func(r *http.Request) (any, error) { return a.readWatch(r) },
 		RecordsPath: func(*http.Request) (any, error) {
 			out := []inspect.Resource{}
 			for _, s := range a.streams() {

@@ -69,6 +69,7 @@ type Planner struct {
 	roots     *resource.Resource
 	inherited map[resource.Name]bool // see Retain; cleared by Flush
 	demand    demand
+	watched   []string // namespaces
 
 	// Indexes of the inputs.
 	parents  map[portKey]int // number of RoutedPorts for a Service port
@@ -251,7 +252,7 @@ func (p *Planner) compute(u unit) (output, error) {
 
 // computeNode returns the resources that all pods share.
 func (p *Planner) computeNode() (output, error) {
-	node := envoymesh.Node{Identities: slices.Sorted(maps.Keys(p.svids)), Telemetry: p.telemetry}
+	node := envoymesh.Node{Identities: slices.Sorted(maps.Keys(p.svids)), Telemetry: p.telemetry, Watched: p.watched}
 	for _, pod := range p.pods {
 		node.Pods = append(node.Pods, p.model(pod))
 	}

@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/internal/process/journal"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/exporthealth"
 	"aether.io/aether/internal/proxy/liveness"
@@ -41,6 +42,7 @@ type Core struct {
 	Liveness     *liveness.Monitor
 	ExportHealth *exporthealth.Watch
 	LiveStats    *livestats.Recorder
+	CallLog      *calllog.Server
 	XDS          *xds.Server
 	Identity     *identity.Source
 }
@@ -51,11 +53,11 @@ func New(c Config) (*Core, error) {
 		return nil, errors.New("proxy: Log, Metrics and Telemetry are required")
 	}
 	p := &Core{c: c, Journal: &journal.Journal{}, Admin: envoyadmin.New(c.AdminSocket), Liveness: liveness.New(liveness.Socket(c.AdminSocket))}
-	p.LiveStats = livestats.New(p.Admin, c.Log)
+	p.LiveStats, p.CallLog = livestats.New(p.Admin, c.Log), calllog.New(p.Admin)
 	var err error
 	if p.XDS, err = xds.New(xds.Config{
 		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack,
-		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Log: c.Log, Registerer: c.Metrics,
+		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Register: p.CallLog.Register, Log: c.Log, Registerer: c.Metrics,
 	}); err != nil {
 		return nil, err
 	}

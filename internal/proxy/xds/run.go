@@ -64,6 +64,9 @@ func (s *Server) Run(ctx context.Context) (err error) {
 		// than once in 5 minutes.
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
 	discoveryv3.RegisterAggregatedDiscoveryServiceServer(g, service{Server: s})
+	if s.cfg.Register != nil {
+		s.cfg.Register(g)
+	}
 	parts, ctx := errgroup.WithContext(ctx)
 	parts.Go(func() error {
 		l.run(ctx)

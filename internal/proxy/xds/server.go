@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/grpc"
 
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/run"
@@ -41,6 +42,9 @@ type Config struct {
 	// DeferRequests passes the clusters that Envoy requests by name to Requests. The caller answers by adding
 	// or removing each. Otherwise, the Server refuses a request for a cluster that it does not have.
 	DeferRequests bool
+
+	// Register adds further services to the socket. It is optional.
+	Register func(grpc.ServiceRegistrar)
 
 	// WarmingTimeout is how long Apply waits without progress before it returns with resources still
 	// warming. Defaults to 250ms.

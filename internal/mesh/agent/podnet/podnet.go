@@ -229,7 +229,7 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 func (w *Worker) sync(spec Spec, status *Status, full bool) (err error) {
 	namespace := w.c.Sandbox.NetNS
 	if full {
-		sources, err := w.probeSources()
+		sources, err := w.c.ProbeSourcesOf(w.c.Sandbox)
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/netns"
+	"aether.io/aether/internal/mesh/sandbox"
 )
 
 // Node holds what all Workers of a node share. Each field is optional.
@@ -16,19 +17,19 @@ type Node struct {
 	Shared       *capture.Shared // replaces Spec.Destinations
 }
 
-// probeSources returns the addresses from which the kubelet may connect to the pod. Where a CNI gives the
+// ProbeSourcesOf returns the addresses from which the kubelet may connect to the pod. Where a CNI gives the
 // pod's link no address on the node, the kernel may choose any address of the node.
-func (w *Worker) probeSources() ([]netip.Addr, error) {
-	gateways, err := w.c.Sandbox.NetNS.DefaultGateways() // also compares the inode
+func (n Node) ProbeSourcesOf(b sandbox.Sandbox) ([]netip.Addr, error) {
+	gateways, err := b.NetNS.DefaultGateways() // also compares the inode
 	if err != nil {
 		return nil, err
 	}
-	sources := slices.Concat(w.c.ProbeSources, gateways)
-	if w.c.Host == (netns.Namespace{}) {
+	sources := slices.Concat(n.ProbeSources, gateways)
+	if n.Host == (netns.Namespace{}) {
 		return sources, nil
 	}
-	for _, ip := range w.c.Sandbox.IPs {
-		if source, err := w.c.Host.SourceFor(ip); err == nil { // without a route, there are no probes
+	for _, ip := range b.IPs {
+		if source, err := n.Host.SourceFor(ip); err == nil { // without a route, there are no probes
 			sources = append(sources, source)
 		}
 	}

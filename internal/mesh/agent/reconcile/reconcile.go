@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/sets"
 	"aether.io/aether/internal/mesh/agent/svidstore"
 	"aether.io/aether/internal/mesh/agent/warning"
+	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
@@ -39,7 +40,7 @@ type Envoy interface {
 	Observe() <-chan struct{}
 }
 
-// Config configures a Reconciler. All fields but Pods, Timing, MaxGrants and ExternalCA are required.
+// Config configures a Reconciler. All fields but Pods, TargetsChanged, Timing, MaxGrants and ExternalCA are required.
 type Config struct {
 	// Wake starts a step that visits all pods. Mesh, Node, SVIDs, Conditions and MeshFile must send it.
 	Wake run.Signal
@@ -53,6 +54,7 @@ type Config struct {
 	MeshFile             *meshfile.Source
 	Envoy                Envoy
 	OpenStreams          func(context.Context) ([]mesh.OpenStream, error) // reads them from Envoy
+	TargetsChanged       func()                                           // must not block
 
 	Plan      plan.Config
 	Sandboxes sandbox.Store
@@ -77,6 +79,7 @@ type Reconciler struct {
 	steps    run.Signal
 	schedule podSchedule
 	served   atomic.Pointer[[]budget.Pod]
+	targets  atomic.Pointer[[]watch.Target]
 
 	mu sync.Mutex // guards the fields below; held throughout a step
 	records
@@ -172,6 +175,7 @@ func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now
 	r.admitGrants()
 	r.planPods()
 	r.publishServed()
+	r.publishTargets()
 	next.add(r.configureEnvoy(ctx, now))
 	next.add(r.scheduleCensus(ctx, now))
 	r.configurePods()

@@ -1,0 +1,43 @@
+package reconcile
+
+import (
+	"cmp"
+	"net/netip"
+
+	"aether.io/aether/internal/mesh/agent/lifecycle"
+	"aether.io/aether/internal/mesh/agent/watch"
+)
+
+// Targets returns the pods whose traffic can be observed. The result is read-only.
+func (r *Reconciler) Targets() []watch.Target { return *cmp.Or(r.targets.Load(), new([]watch.Target)) }
+
+// publishTargets includes a pod from the creation of its sandbox, so that a watch sees its first connection.
+func (r *Reconciler) publishTargets() {
+	var targets []watch.Target
+	for uid, p := range r.pods {
+		if p.worker == nil || p.facts.Membership == lifecycle.Excluded || r.workloads[uid] == nil && p.want.Listeners == lifecycle.NoListeners {
+			continue
+		}
+		// Until the pod has settled, its peers still send plaintext, and enforcement would not refuse it.
+		audited := p.Access != nil && p.Access.Audit != nil && !p.Strict && p.State.Settled && r.isOwner()
+		targets = append(targets, watch.Target{Sandbox: p.sandbox, Record: r.workloads[uid], ProbePorts: p.ProbePorts, Audited: audited})
+	}
+	if r.targets.Store(&targets); r.c.TargetsChanged != nil {
+		r.c.TargetsChanged()
+	}
+}
+
+// SetWatched sets the namespaces whose calls Envoy streams to the agent.
+func (r *Reconciler) SetWatched(namespaces []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.planner.SetWatched(namespaces)
+	r.c.Wake.Send()
+}
+
+// ClusterAddresses returns the destinations that an EgressPolicy does not restrict. Port 0 stands for all ports.
+func (r *Reconciler) ClusterAddresses() []netip.AddrPort {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.planner.ClusterAddresses()
+}

@@ -1,0 +1,95 @@
+// Package podtap reports the new TCP connections and the DNS answers in a pod's network namespace. An nftables table
+// copies their packets to a netlink socket, and changes none. The kernel deletes the table with its owner's socket,
+// so nothing remains after a crash (ADR 0082).
+//
+// It needs Linux 5.12 with nft_log and nfnetlink_log, CAP_SYS_ADMIN and CAP_NET_ADMIN.
+package podtap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"syscall"
+
+	"golang.org/x/time/rate"
+
+	"aether.io/aether/internal/mesh/netns"
+	"aether.io/aether/internal/mesh/sockdiag"
+)
+
+// maxPackets bounds the work for one Tap, per second. The kernel drops the copies of further packets.
+const maxPackets = 5000
+
+// Config configures a Tap. Its functions are called on one goroutine at a time.
+type Config struct {
+	Pod netns.Namespace
+	// Inbound gets the connections that reach the pod from other hosts without mutual TLS.
+	Inbound func(source netip.Addr, port uint16)
+	// Outbound gets the connections that the application opens to other hosts. If it is nil, Resolved is not called.
+	Outbound func(netip.AddrPort)
+	// Resolved gets each address in the answer to a DNS query, with the name of the query.
+	Resolved func(name string, address netip.Addr)
+	// Lost means that some packets were not reported.
+	Lost func(error)
+}
+
+// Tap observes one pod.
+type Tap struct {
+	kernel *kernel
+	stop   context.CancelFunc
+	done   chan struct{}
+}
+
+// Open starts a Tap, and reports the connections that are already open. The Tap keeps the namespace alive until Close.
+func Open(ctx context.Context, c Config) (*Tap, error) {
+	k, err := openKernel(c.Pod, c.Outbound != nil)
+	if err != nil {
+		return nil, fmt.Errorf("copy packets with nftables (needs Linux 5.12 with nft_log and nfnetlink_log): %w", err)
+	}
+	d := decoder{c: c}
+	open, err := sockdiag.Application(c.Pod)
+	if err != nil {
+		c.Lost(err)
+	}
+	for _, conn := range open {
+		if conn.Inbound {
+			d.flows.add(flow{from: conn.Remote, to: conn.Local}) // its first packet may be waiting
+			c.Inbound(conn.Remote.Addr(), conn.Local.Port())
+		} else if c.Outbound != nil {
+			c.Outbound(conn.Remote)
+		}
+	}
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	t := &Tap{kernel: k, stop: stop, done: make(chan struct{})}
+	go t.read(ctx, &d)
+	return t, nil
+}
+
+// read returns after Close, or if the socket fails.
+func (t *Tap) read(ctx context.Context, d *decoder) {
+	defer close(t.done)
+	limit := rate.NewLimiter(maxPackets, maxPackets)
+	for {
+		packets, err := t.kernel.receive()
+		for _, p := range packets {
+			d.decode(p)
+		}
+		switch {
+		case limit.WaitN(ctx, min(len(packets), maxPackets)) != nil:
+			return
+		case errors.Is(err, syscall.ENOBUFS):
+			d.c.Lost(errors.New("packets arrived faster than the agent reads them"))
+		case err != nil:
+			d.c.Lost(err)
+			return
+		}
+	}
+}
+
+// Close removes the table. No function of the Config is called after it has returned.
+func (t *Tap) Close() {
+	t.stop()
+	t.kernel.close()
+	<-t.done
+}

@@ -1,0 +1,102 @@
+// Package calllog receives single requests and connections from Envoy, which streams them over the local xDS socket
+// while a runtime key is set (see hcm.CallLog). It stores nothing.
+package calllog
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+
+	logv3 "github.com/envoyproxy/go-control-plane/envoy/data/accesslog/v3"
+	servicev3 "github.com/envoyproxy/go-control-plane/envoy/service/accesslog/v3"
+	"google.golang.org/grpc"
+
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/proxy/envoyadmin"
+)
+
+// Entry is a request that has ended, or a TCP connection that the application has accepted.
+type Entry struct {
+	mesh.Call
+	Destination netip.Addr // the pod's address
+	GRPC        bool       // the request has a gRPC content type
+	Denied      bool       // an enforced AccessPolicy has denied the request
+}
+
+// Server is Envoy's access log service. It is safe for concurrent use.
+type Server struct {
+	admin   *envoyadmin.Client
+	receive atomic.Pointer[func([]Entry)]
+	broken  atomic.Uint64 // streams that ended with an error
+}
+
+// New returns a Server that discards entries until Subscribe is called.
+func New(admin *envoyadmin.Client) *Server { return &Server{admin: admin} }
+
+// Register adds the service to a gRPC server.
+func (s *Server) Register(g grpc.ServiceRegistrar) { servicev3.RegisterAccessLogServiceServer(g, s) }
+
+// Subscribe sets the function that gets the entries. Each of Envoy's workers calls it on its own goroutine.
+func (s *Server) Subscribe(receive func([]Entry)) { s.receive.Store(&receive) }
+
+// Losses returns a number that changes when entries are lost.
+func (s *Server) Losses(ctx context.Context) (uint64, error) {
+	counters, err := s.admin.Counters(ctx, `^access_logs\.grpc_access_log\.logs_dropped$`)
+	n := s.broken.Load()
+	for _, dropped := range counters {
+		n += dropped
+	}
+	return n, err
+}
+
+// StreamAccessLogs implements the gRPC service.
+func (s *Server) StreamAccessLogs(stream servicev3.AccessLogService_StreamAccessLogsServer) error {
+	for {
+		m, err := stream.Recv()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			s.broken.Add(1)
+			return err
+		}
+		if receive := s.receive.Load(); receive != nil {
+			(*receive)(entries(m))
+		}
+	}
+}
+
+// entries omits requests that Envoy could not parse.
+func entries(m *servicev3.StreamAccessLogsMessage) (list []Entry) {
+	for _, connection := range m.GetTcpLogs().GetLogEntry() {
+		if e, complete := entryOf(connection.GetCommonProperties()); complete {
+			list = append(list, e)
+		}
+	}
+	for _, request := range m.GetHttpLogs().GetLogEntry() {
+		e, complete := entryOf(request.GetCommonProperties())
+		headers := request.GetRequest().GetRequestHeaders()
+		e.Path, _, _ = strings.Cut(request.GetRequest().GetPath(), "?")
+		e.Upgrade, e.GRPC = headers["upgrade"], strings.HasPrefix(headers["content-type"], "application/grpc")
+		if complete && e.Method != "" && !request.GetCommonProperties().GetResponseFlags().GetDownstreamProtocolError() {
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+func entryOf(common *logv3.AccessLogCommon) (e Entry, complete bool) {
+	tag := func(name string) string {
+		if value := common.GetCustomTags()[name]; value != "-" {
+			return value
+		}
+		return ""
+	}
+	to, err := netip.ParseAddrPort(tag(hcm.CallDestination))
+	e = Entry{Destination: to.Addr().Unmap(), Denied: tag(hcm.CallDecision) == hcm.Denied}
+	e.Identity, e.Port, e.Method = tag(hcm.CallPeer)+tag(hcm.CallRelayedPeer), uint32(to.Port()), tag(hcm.CallMethod)
+	return e, err == nil && e.Identity != ""
+}
