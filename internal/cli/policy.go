@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/process/run"
+)
+
+const (
+	// suggestInterval is the time between readings of the agents and of the namespace's pods.
+	suggestInterval = 5 * time.Second
+	// lastReadingTimeout limits the reading after the period, which an interrupt does not cancel.
+	lastReadingTimeout = 20 * time.Second
+)
+
+func policyCommand() *cobra.Command {
+	return group("policy", "Suggest AccessPolicies and EgressPolicies from live traffic", policySuggestCommand())
+}
+
+// suggestOptions holds the options of the "policy suggest" command.
+type suggestOptions struct {
+	at        target
+	namespace string
+	duration  duration
+}
+
+func policySuggestCommand() *cobra.Command {
+	o := suggestOptions{duration: duration(5 * time.Minute)}
+	cmd := &cobra.Command{
+		Use:   "suggest --namespace NAMESPACE",
+		Short: "Watch a namespace's traffic and print least-privilege policies in audit mode",
+		Long: `Watch the traffic of a namespace in the mesh, and print one AccessPolicy and one EgressPolicy
+for each workload. The policies are in audit mode, so applying them denies nothing. Watching
+changes no traffic.
+
+The policies cover only the period that the command has seen. A summary on standard error, and
+comments in the YAML, list the callers that had no identity, the workloads that saw no call, the
+pods outside the mesh, and the agents that could not be read. An interrupt ends the period early
+and prints the policies.
+
+You need permission to list pods and create pods/portforward in the release namespace, and to
+list the pods, their controllers and the policies in the watched namespace.`,
+		Example: `  aetherctl policy suggest --namespace shop --duration 30m > policies.yaml
+  kubectl apply -f policies.yaml`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := o.validate(); err != nil {
+				return err
+			}
+			return o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
+	}
+	o.at.clusterFlags(cmd, "")
+	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace to watch (required)")
+	cmd.Flags().Var(&o.duration, "duration", "how long to watch, at least 1s")
+	return cmd
+}
+
+func (o *suggestOptions) validate() error {
+	if o.namespace == "" {
+		return errors.New("--namespace is required: name the namespace to watch")
+	}
+	if problems := validation.IsDNS1123Label(o.namespace); len(problems) > 0 {
+		return fmt.Errorf("--namespace %q: %s", o.namespace, problems[0])
+	}
+	if time.Duration(o.duration) < time.Second {
+		return fmt.Errorf("--duration %s: must be at least 1s", &o.duration)
+	}
+	return nil
+}
+
+func (o *suggestOptions) run(ctx context.Context, out, messages io.Writer) error {
+	cluster, err := o.at.installation()
+	if err != nil {
+		return err
+	}
+	w, err := startWatch(ctx, cluster, o.namespace)
+	if err != nil {
+		return err
+	}
+	defer w.close()
+	from := time.Now()
+	fmt.Fprintf(messages, "Watching namespace %s for %s. Press Ctrl-C to stop early.\n", o.namespace, &o.duration)
+	period, stop := context.WithTimeout(ctx, time.Duration(o.duration))
+	defer stop()
+	for run.Sleep(period, suggestInterval) == nil {
+		w.poll(period, false)
+	}
+	to := time.Now()
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastReadingTimeout)
+	defer cancel()
+	_ = run.Sleep(last, 2*hcm.CallLogWait) // last outlasts it
+	w.poll(last, true)
+	result := w.survey.Result(from, to)
+	text, err := result.YAML()
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(out, text); err != nil {
+		return err
+	}
+	_, err = io.WriteString(messages, result.Summary())
+	return err
+}

@@ -1,0 +1,211 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/suggest"
+	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/process/inspect"
+)
+
+const (
+	maxReportBytes = 32 << 20
+	// parallelAgents is high, because a watch expires if unreachable agents delay its next reading for too long.
+	parallelAgents = 64
+	// maxCallerLookups limits the API requests for the pods of plaintext callers, in one poll.
+	maxCallerLookups = 20
+)
+
+// namespaceWatch fills a Survey from the API server and the agents.
+type namespaceWatch struct {
+	cluster         *remote.Installation
+	namespace, name string
+	survey          *suggest.Survey
+
+	agents      map[string]*inspect.Client // by pod and node
+	needsOwners bool
+}
+
+// startWatch makes the agents record. It fails unless one of them answers.
+func startWatch(ctx context.Context, cluster *remote.Installation, namespace string) (*namespaceWatch, error) {
+	settings, err := cluster.Settings(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !settings.MeshEnabled {
+		return nil, fmt.Errorf("the mesh is disabled in %s; set the Helm value mesh.enabled", cluster.Location())
+	}
+	// Without permission to read the namespace, its pods are reported as outside the mesh.
+	if labels, err := cluster.NamespaceLabels(ctx, namespace); err == nil {
+		if why := (mesh.Policy{ReleaseNamespace: cluster.Namespace(), Watched: settings.Watched}).ExcludeNamespace(namespace, labels[namespace]); why != "" {
+			return nil, fmt.Errorf("namespace %s is not in the mesh (%s); it needs the label %s=true", namespace, why, mesh.ManagedLabel)
+		}
+	} else if apierrors.IsNotFound(err) {
+		return nil, fmt.Errorf("namespace %s does not exist", namespace)
+	}
+	w := &namespaceWatch{
+		cluster: cluster, namespace: namespace, name: rand.Text(), survey: suggest.New(namespace, settings.TrustDomain),
+		agents: map[string]*inspect.Client{}, needsOwners: true,
+	}
+	if err := cmp.Or(w.listPods(ctx), w.listPolicies(ctx), w.listAgents(ctx)); err != nil {
+		return nil, err
+	}
+	if err := w.readAgents(ctx, false); !w.survey.HasReport() {
+		w.close()
+		return nil, cmp.Or(err, fmt.Errorf("found no agent pods in %s", cluster.Location()))
+	}
+	return w, nil
+}
+
+func (w *namespaceWatch) close() {
+	for _, client := range w.agents {
+		client.Close()
+	}
+}
+
+// poll takes further readings. With last, the agents stop recording.
+func (w *namespaceWatch) poll(ctx context.Context, last bool) {
+	note := func(what string, err error) {
+		if err != nil && (last || ctx.Err() == nil) {
+			w.survey.AddGap(fmt.Sprintf("could not always list %s: %v", what, err))
+		}
+	}
+	note("the agents", w.listAgents(ctx))
+	note("the pods", w.listPods(ctx))
+	if last {
+		note("the policies", w.listPolicies(ctx))
+	}
+	_ = w.readAgents(ctx, last) // the survey reports the failures
+	w.nameCallers(ctx)
+}
+
+func (w *namespaceWatch) listPods(ctx context.Context) error {
+	err := w.cluster.VisitPods(ctx, w.namespace, func(p *corev1.Pod) { w.needsOwners = w.survey.AddPod(p) || w.needsOwners })
+	if err != nil || !w.needsOwners {
+		return err
+	}
+	for _, c := range []struct{ group, resource, kind string }{
+		{"apps", "replicasets", "ReplicaSet"},
+		{"apps", "deployments", "Deployment"},
+		{"apps", "statefulsets", "StatefulSet"},
+		{"apps", "daemonsets", "DaemonSet"},
+		{"batch", "jobs", "Job"},
+		{"batch", "cronjobs", "CronJob"},
+	} {
+		resource := schema.GroupVersionResource{Group: c.group, Version: "v1", Resource: c.resource}
+		owners, err := remote.Select[suggest.Owner](ctx, w.cluster, remote.Collection{Resource: resource, Namespace: w.namespace}, remote.Selector{})
+		if err != nil {
+			return err
+		}
+		for _, o := range owners {
+			o.Kind = c.kind
+			w.survey.AddOwner(o)
+		}
+	}
+	w.needsOwners = false
+	return nil
+}
+
+func (w *namespaceWatch) listPolicies(ctx context.Context) error {
+	type policy struct {
+		Metadata struct {
+			Name string `json:"name"`
+		} `json:"metadata"`
+		Spec struct {
+			Mode configv1.PolicyMode `json:"mode"`
+		} `json:"spec"`
+	}
+	for _, resource := range []string{"accesspolicies", "egresspolicies"} {
+		list, err := remote.Select[policy](ctx, w.cluster, remote.Collection{Resource: configv1.GroupVersion().WithResource(resource), Namespace: w.namespace}, remote.Selector{})
+		if err != nil {
+			return err
+		}
+		for _, p := range list {
+			w.survey.Enforced[p.Metadata.Name] = w.survey.Enforced[p.Metadata.Name] || p.Spec.Mode != configv1.PolicyModeAudit
+		}
+	}
+	return nil
+}
+
+// listAgents includes all nodes, because a pod of the namespace can start on any.
+func (w *namespaceWatch) listAgents(ctx context.Context) error {
+	pods, err := w.cluster.Agents(ctx)
+	if err != nil {
+		return err
+	}
+	running := map[string]*inspect.Client{}
+	for _, p := range pods {
+		name := p.Name + " on node " + p.Node
+		if !p.Running {
+			w.survey.AddReading(name, observe.Report{}, fmt.Errorf("the pod is %s", p.State))
+			continue
+		}
+		running[name] = cmp.Or(w.agents[name], w.cluster.PodClient(p))
+		delete(w.agents, name)
+	}
+	for name, client := range w.agents {
+		client.Close()
+		w.survey.AddReading(name, observe.Report{}, errors.New("the pod has stopped"))
+	}
+	w.agents = running
+	return nil
+}
+
+// readAgents returns the first failure.
+func (w *namespaceWatch) readAgents(ctx context.Context, last bool) (first error) {
+	names := slices.Sorted(maps.Keys(w.agents))
+	reports, errs := make([]observe.Report, len(names)), make([]error, len(names))
+	var all errgroup.Group
+	all.SetLimit(parallelAgents)
+	for i, name := range names {
+		all.Go(func() error {
+			errs[i] = w.agents[name].GetAtMost(ctx, observe.Query(w.namespace, w.name, last), maxReportBytes, &reports[i])
+			return nil
+		})
+	}
+	_ = all.Wait() // errs has the failures
+	for i, name := range names {
+		w.survey.AddReading(name, reports[i], errs[i])
+		if errs[i] != nil {
+			first = cmp.Or(first, fmt.Errorf("read agent %s: %w", name, errs[i]))
+		}
+	}
+	return first
+}
+
+// nameCallers looks for the pods of plaintext callers while they exist. Without permission, callers stay addresses.
+func (w *namespaceWatch) nameCallers(ctx context.Context) {
+	unnamed := w.survey.UnnamedCallers()
+	for _, ip := range unnamed[:min(len(unnamed), maxCallerLookups)] {
+		pods := remote.Collection{Resource: corev1.SchemeGroupVersion.WithResource("pods")}
+		selector := remote.Selector{Fields: "status.podIP=" + ip.String()}
+		found, err := remote.Select[corev1.Pod](ctx, w.cluster, pods, selector)
+		if _, forbidden := errors.AsType[*remote.PermissionError](err); forbidden {
+			pods.Namespace = w.namespace
+			found, err = remote.Select[corev1.Pod](ctx, w.cluster, pods, selector)
+		}
+		if err != nil {
+			return
+		}
+		w.survey.Callers[ip] = ""
+		for _, p := range found {
+			if !p.Spec.HostNetwork && (!mesh.IsFinished(&p) || len(found) == 1) {
+				w.survey.Callers[ip] = p.Namespace + "/" + p.Name
+			}
+		}
+	}
+}
