@@ -76,7 +76,7 @@ func dumpApplication(conn *netlink.Conn) (map[Connection]bool, error) {
 	}
 	out := map[Connection]bool{}
 	for c, isOwn := range own {
-		if _, local := own[Connection{Local: c.Remote, Remote: c.Local}]; isOwn && !local && !c.Remote.Addr().IsLoopback() {
+		if _, local := own[Connection{Local: c.Remote, Remote: c.Local}]; isOwn && !local && !c.Local.Addr().IsLoopback() && !c.Remote.Addr().IsLoopback() {
 			c.Inbound = listening[c.Local.Port()]
 			out[c] = true
 		}
