@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/gatewayapi"
+	"aether.io/aether/test/framework/must"
 )
 
 func (r *replica) applyPolicy(name, spec string) {
@@ -56,7 +57,7 @@ func newShop(t *testing.T) (*replica, func(change func(*meshv1.Workload))) {
 	node, _ := scope.Node("node-1")
 	return r, func(change func(*meshv1.Workload)) {
 		t.Helper()
-		want := &meshv1.Workload{Uid: "shop-db", Namespace: "shop", Name: "db", Identity: "spiffe://example.org/ns/shop/sa/db"}
+		want := &meshv1.Workload{Uid: "shop-db", Namespace: "shop", Name: "db", Identity: "spiffe://example.org/ns/shop/sa/db", KnowsRules: true}
 		change(want)
 		requireRecord(r, node, want.GetUid(), want)
 	}
@@ -85,31 +86,105 @@ func TestAccessPoliciesAddUp(t *testing.T) {
 	))
 	r.apply(object.Change{Key: policyKey("db")}, object.Change{Key: policyKey("any")}, object.Change{Key: policyKey("default")})
 	require(unrestricted)
-	r.apply(object.Change{Key: gatewayapi.Key(), Object: &gatewayapi.Installed{NoAccessPolicies: true}})
+	r.apply(object.Change{Key: gatewayapi.Key(), Object: &gatewayapi.Installed{Unavailable: []object.Kind{object.AccessPolicy}}})
 	require(func(w *meshv1.Workload) { w.PoliciesUnavailable = true })
 }
 
-func TestAnInvalidAccessPolicyAllowsNothing(t *testing.T) {
-	const valid = `{from: [{namespace: web}]}`
-	for path, spec := range map[string]string{
-		"spec.podSelector.matchExpressions[0]":  `{podSelector: {matchExpressions: [{key: app, operator: Like, values: [x]}]}, allow: [` + valid + `]}`,
-		"spec.podSelector.matchLabels[a b]":     `{podSelector: {matchLabels: {app: db, "a b": c}}, allow: [` + valid + `]}`,
-		"spec.allow[1].from: Required":          `{allow: [` + valid + `, {ports: [80]}]}`,
-		"spec.allow[0].from[0].namespace":       `{allow: [{from: [{serviceAccount: api}]}]}`,
-		"from[0].serviceAccount: Invalid value": `{allow: [{from: [{namespace: web, serviceAccount: ""}]}]}`,
-		"from[0].serviceAccount: Forbidden":     `{allow: [{from: [{namespace: "*", serviceAccount: api}]}]}`,
-		"spec.allow[0].ports: Required":         `{allow: [{from: [{namespace: web}], ports: []}]}`,
-		"spec.allow[0].ports[0]":                `{allow: [{from: [{namespace: web}], ports: [0]}]}`,
+func TestAnAgentOfTheLastReleaseGetsOnlyGrantsWithoutConditions(t *testing.T) {
+	const web, front = "spiffe://example.org/ns/web/sa/", "spiffe://example.org/ns/web/sa/front"
+	r, require := newShop(t)
+	r.applyPolicy("old", `{podSelector: {}, allow: [{from: [{namespace: web}], ports: [80, 81]}]}`)
+	r.applyPolicy("new", `{podSelector: {}, rules: [{action: Allow, from: [{namespace: web}], ports: [82], grpc: [{service: a.B}]},
+  {action: Deny, from: [{namespace: web, serviceAccount: front}], ports: [81], http: [{methods: [PUT]}]}]}`)
+	require(func(w *meshv1.Workload) {
+		granting(&meshv1.Grant{Principal: web, Port: 80})(w)
+		w.Rules = &meshv1.Rules{
+			Grants: []*meshv1.Grant{{Principal: web, Port: 80}, {Principal: web, Port: 81}},
+			Allow:  []*meshv1.Rule{{Name: "new/rules[0]", Principals: []string{web}, Ports: []uint32{82}, Requests: []*meshv1.RequestMatch{{Methods: []string{"POST"}, Paths: []string{"/a.B/{method}"}}}}},
+			Deny:   []*meshv1.Rule{{Name: "new/rules[1]", Principals: []string{front}, Ports: []uint32{81}, Requests: []*meshv1.RequestMatch{{Methods: []string{"PUT"}}}}},
+		}
+	})
+}
+
+func TestTheDefaultAppliesUntilAPolicyListsAllowedCalls(t *testing.T) {
+	r, require := newShop(t)
+	label := func(value string) {
+		c := labelNamespace("shop", "true", "")
+		c.Object.GetLabels()[mesh.DefaultAccessLabel] = value
+		r.apply(c)
+	}
+	denying := func(w *meshv1.Workload) { granting()(w); w.DefaultDeny = true }
+	label("audit")
+	require(func(w *meshv1.Workload) { w.Audit = &meshv1.Rules{} })
+	label("Allow") // a typo
+	require(denying)
+	r.applyPolicy("db", `{podSelector: {}, rules: [{action: Deny, ports: [1]}]}`)
+	require(func(w *meshv1.Workload) {
+		denying(w)
+		w.Rules = &meshv1.Rules{Deny: []*meshv1.Rule{{Name: "db/rules[0]", Principals: []string{"spiffe://example.org/"}, Ports: []uint32{1}}}}
+	})
+	r.applyPolicy("db", `{podSelector: {}, mode: Audit}`)
+	require(func(w *meshv1.Workload) { w.Audit = &meshv1.Rules{} })
+	r.apply(object.Change{Key: policyKey("db")})
+	label("allow")
+	require(unrestricted)
+}
+
+func TestAnInvalidAccessPolicyOpensNothing(t *testing.T) {
+	const valid = `{podSelector: {}, allow: [{from: [{namespace: web}]}]}`
+	web := &meshv1.Grant{Principal: "spiffe://example.org/ns/web/sa/"}
+	for name, c := range map[string]struct {
+		spec, effect string
+		grants       []*meshv1.Grant // of the other policy
+	}{
+		"a stand-in":                  {`{podSelector: {matchLabels: {app: db}}}`, "allows no caller", []*meshv1.Grant{web}},
+		"an invalid selector":         {`{podSelector: {matchLabels: {app: db, "a b": c}}}`, "allows no caller", []*meshv1.Grant{web}},
+		"the stand-in for Deny rules": {`{podSelector: {}, rules: [{action: Deny}]}`, "denies every call", nil},
 	} {
-		t.Run(path, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			r, require := newShop(t)
-			r.applyPolicy("db", `{allow: [`+valid+`]}`)
-			r.applyPolicy("db", spec)
-			require(granting())
-			if got := r.requireReasons("db", "Invalid Protected Progressing").Conditions[0].Message; !strings.Contains(got, path) {
-				t.Errorf("the message does not name the field: %s", got)
+			r.applyPolicy("other", valid)
+			r.applyPolicy("db", valid)
+			o := &configv1.AccessPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}}
+			must.NoError(t, yaml.UnmarshalStrict([]byte(c.spec), &o.Spec))
+			r.apply(object.Change{Key: policyKey("db"), Object: o, Rejection: "spec.field: wrong", Generation: 2})
+			require(func(w *meshv1.Workload) {
+				if granting(c.grants...)(w); c.grants == nil {
+					w.Rules = &meshv1.Rules{Grants: []*meshv1.Grant{web}, Deny: []*meshv1.Rule{{Name: "db/rules[0]", Principals: []string{"spiffe://example.org/"}}}}
+				}
+			})
+			if got := r.requireReasons("db", "Invalid Protected Progressing").Conditions[0].Message; !strings.Contains(got, "spec.field") || !strings.Contains(got, c.effect) {
+				t.Errorf("the message does not name the field and the effect: %s", got)
 			}
 		})
+	}
+}
+
+func TestTooManyDenyRulesDenyEverything(t *testing.T) {
+	r, require := newShop(t)
+	paths := `{paths: [/a` + strings.Repeat(", /a", 31) + `]}, `
+	r.applyPolicy("db", `{podSelector: {}, rules: [{action: Deny, ports: [80], http: [`+strings.Repeat(paths, 16)+`]}, {action: Deny, ports: [81]}]}`)
+	require(granting())
+	r.requireReasons("db", "Accepted Protected TooManyRules")
+}
+
+func TestEgressPoliciesAddUp(t *testing.T) {
+	r, require := newShop(t)
+	apply := func(name, spec string) {
+		o := &configv1.EgressPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Generation: 1}}
+		must.NoError(t, yaml.UnmarshalStrict([]byte(spec), &o.Spec))
+		r.apply(change(o, object.EgressPolicy))
+	}
+	apply("a", `{podSelector: {}, mode: Audit, allow: [{hostnames: [api.example.com], ports: [443]}]}`)
+	apply("b", `{podSelector: {matchLabels: {app: db}}, allow: [{cidrs: [192.0.2.7/24]}]}`)
+	apply("c", `{podSelector: {}, mode: Audit, allow: [{cidrs: [0.0.0.0/0, 010.0.0.0/8]}]}`)
+	require(func(w *meshv1.Workload) {
+		w.Egress = &meshv1.Egress{Allow: []*meshv1.Outside{{Host: "192.0.2.0/24"}}}
+		w.EgressAudit = &meshv1.Egress{Allow: []*meshv1.Outside{{Host: "192.0.2.0/24"}, {Host: "api.example.com", Port: 443}}}
+	})
+	status := r.statuses[object.Key{Kind: object.EgressPolicy, Namespace: "shop", Name: "c"}].Value.(*configv1.AccessPolicyStatus)
+	if got := status.Conditions[0]; got.Reason != "Invalid" || !strings.Contains(got.Message, "spec.allow[0].cidrs[1]") {
+		t.Errorf("the invalid policy has the condition %+v", got)
 	}
 }
 

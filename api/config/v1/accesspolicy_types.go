@@ -172,10 +172,9 @@ type HTTPAccess struct {
 
 // AccessPath is a pattern for the path of a request.
 //
+// +kubebuilder:validation:MinLength=1
 // +kubebuilder:validation:MaxLength=256
-// +kubebuilder:validation:XValidation:rule="self != ” && self.matches('^(/([^/*{}]+|[{][A-Za-z0-9_-]+[}]))*(/[*]?)?$')",message="must start with /, and have no empty segment; {name} must be a whole segment, and * is allowed only as a final /*"
-// +kubebuilder:validation:XValidation:rule="self.matches('^([-A-Za-z0-9._~!$&()+,=:@/*{}]|%[2-9A-Fa-f][0-9A-Fa-f])*$')",message="must have no query, and must percent-encode all characters but letters, digits and -._~!$&()+,=:@"
-// +kubebuilder:validation:XValidation:rule="!self.matches('(?i)(/|%2f)([.]|%2e){1,2}(/|%2f|$)')",message="must not have the segment . or .."
+// +kubebuilder:validation:Pattern=`^(/([.]*([-A-Za-z0-9_~!$&()+,=:@]|%[2-9A-Fa-f][0-9A-Fa-f]))+[.]*|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$`
 type AccessPath string
 
 // GRPCAccess matches calls to one gRPC service.

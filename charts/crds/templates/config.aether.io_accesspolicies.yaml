@@ -283,17 +283,9 @@ spec:
                               description: AccessPath is a pattern for the path of
                                 a request.
                               maxLength: 256
+                              minLength: 1
+                              pattern: ^(/([.]*([-A-Za-z0-9_~!$&()+,=:@]|%[2-9A-Fa-f][0-9A-Fa-f]))+[.]*|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$
                               type: string
-                              x-kubernetes-validations:
-                              - message: must start with /, and have no empty segment;
-                                  {name} must be a whole segment, and * is allowed
-                                  only as a final /*
-                                rule: self != '' && self.matches('^(/([^/*{}]+|[{][A-Za-z0-9_-]+[}]))*(/[*]?)?$')
-                              - message: must have no query, and must percent-encode
-                                  all characters but letters, digits and -._~!$&()+,=:@
-                                rule: self.matches('^([-A-Za-z0-9._~!$&()+,=:@/*{}]|%[2-9A-Fa-f][0-9A-Fa-f])*$')
-                              - message: must not have the segment . or ..
-                                rule: '!self.matches(''(?i)(/|%2f)([.]|%2e){1,2}(/|%2f|$)'')'
                             maxItems: 32
                             minItems: 1
                             type: array

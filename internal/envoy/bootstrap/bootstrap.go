@@ -235,6 +235,8 @@ func layeredRuntime() *bootstrapv3.LayeredRuntime {
 				"http.async_response_buffer_limit": structpb.NewNumberValue(wire.MaxCallResponse),
 				// Freed memory in the allocator's caches must not prolong an overload.
 				"envoy.reloadable_features.fixed_heap_use_allocated": structpb.NewBoolValue(true),
+				// A Deny rule of the mesh selects the cluster of a connection after its handshake.
+				"envoy.reloadable_features.tcp_proxy_delay_route_selection": structpb.NewBoolValue(true),
 				// A worker flushes its spans when it reaches this count or this interval.
 				"tracing.opentelemetry.min_flush_spans":   structpb.NewNumberValue(100),
 				"tracing.opentelemetry.flush_interval_ms": structpb.NewNumberValue(1000),

@@ -42,6 +42,7 @@ func (p Pod) offerHints() *valuev3.FilterStateValue {
 type callInputs struct {
 	isCaller func(principal string) *predicate
 	port     *input
+	anyPort  *predicate // takes the place of the port in a rule for all ports; may be nil
 }
 
 // byIdentity compares principals with an input that holds the caller's SPIFFE ID.
@@ -54,12 +55,15 @@ func byIdentity(identity, port *input) callInputs {
 	}}
 }
 
-func (in callInputs) isPort(port uint32) *predicate { return isPort(in.port, port) }
+// isPort takes 0 for all ports.
+func (in callInputs) isPort(port uint32) *predicate {
+	if port == 0 {
+		return in.anyPort
+	}
+	return isPort(in.port, port)
+}
 
 func (in callInputs) grant(g mesh.Grant) *predicate {
-	if g.Port == 0 {
-		return in.isCaller(g.Principal)
-	}
 	return allOf(in.isPort(g.Port), in.isCaller(g.Principal))
 }
 
@@ -79,11 +83,11 @@ func (p Pod) tcpChains(b *builder, side hcm.Pod, chain chainFunc) []*listenerv3.
 		if s.Principal == "" {
 			callers, side.Decision = p.anyCaller(b), ""
 		}
-		filters := []*listenerv3.Filter{p.gate(b, s.Chain()), inboundProxy(b, side, hcm.ApplicationCluster)}
+		filters, cluster := []*listenerv3.Filter{p.gate(b, s.Chain())}, hcm.ApplicationCluster
 		if len(s.Except) > 0 && !side.Relayed {
-			filters = slices.Insert(filters, 0, refuse(b, s.Except))
+			filters, cluster = append(filters, deliverUnless(b, s.Except)), noCluster
 		}
-		chains = append(chains, chain(s.Chain(), callers, filters...))
+		chains = append(chains, chain(s.Chain(), callers, append(filters, inboundProxy(b, side, cluster))...))
 	}
 	if p.Access.IsRestricted() { // this chain completes the handshake, so that the denial names the caller
 		side.Chain, side.Audited, side.Decision = "", false, hcm.Denied
@@ -92,9 +96,9 @@ func (p Pod) tcpChains(b *builder, side hcm.Pod, chain chainFunc) []*listenerv3.
 	return chains
 }
 
-// refuse returns a filter that keeps Envoy from dialing the application for denied callers. Such a caller
-// reaches the chain of a wider principal only if it withholds a hint.
-func refuse(b *builder, denied []mesh.Grant) *listenerv3.Filter {
+// deliverUnless returns a filter that selects the application's cluster for all but the denied callers. Those
+// reach the chain of a wider principal only if they withhold a hint.
+func deliverUnless(b *builder, denied []mesh.Grant) *listenerv3.Filter {
 	const caller, port = "connection.uri_san_peer_certificate", "connection.requested_server_name"
 	var terms []string
 	for _, g := range denied {

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 
@@ -41,11 +42,11 @@ func newRequestMatcher(b *builder) requestMatcher {
 	header := func(name string) *input {
 		return b.MatcherExtension("header", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: name})
 	}
-	return requestMatcher{
-		b:      b,
-		direct: byIdentity(b.MatcherExtension("san", &sslv3.UriSanInput{}), b.MatcherExtension("sni", &inputv3.ServerNameInput{})), relayed: relayedCall(b),
-		method: header(":method"), path: header(":path"), upgrade: header(hcm.ClientUpgradeHeader),
-	}
+	// Envoy denies a request if it comes to an input that the request lacks, as the certificate of a relayed one.
+	// Each rule therefore looks at the SNI first.
+	direct := byIdentity(b.MatcherExtension("san", &sslv3.UriSanInput{}), b.MatcherExtension("sni", &inputv3.ServerNameInput{}))
+	direct.anyPort = matches(direct.port, regex(`.+`))
+	return requestMatcher{b: b, direct: direct, relayed: relayedCall(b), method: header(":method"), path: header(":path"), upgrade: header(hcm.ClientUpgradeHeader)}
 }
 
 // decide returns nil for nil rules. Envoy denies a request that no entry matches.
@@ -109,7 +110,7 @@ func (m requestMatcher) action(name string, action rbacconfigv3.RBAC_Action) *ma
 
 func (m requestMatcher) from(r mesh.Rule) *predicate {
 	via := func(in callInputs) *predicate {
-		return allOf(anyOf(each(r.Ports, in.isPort)...), anyOf(each(r.Principals, in.isCaller)...))
+		return allOf(cmp.Or(anyOf(each(r.Ports, in.isPort)...), in.anyPort), anyOf(each(r.Principals, in.isCaller)...))
 	}
 	return anyOf(via(m.direct), via(m.relayed))
 }

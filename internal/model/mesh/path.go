@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
-	"unicode/utf8"
 )
 
 // The mesh passes paths on unchanged, and applications decode and normalize them in different ways. An Allow
@@ -27,7 +26,7 @@ const (
 
 // A path is clear if it matches WellFormedPath and not AmbiguousPath.
 const (
-	WellFormedPath = `/(?:[^\x00-\x20\x7f%?#]|%[0-9A-Fa-f]{2})*`
+	WellFormedPath = `/(?:[!"$&->@-~]|%[0-9A-Fa-f]{2})*` // printable ASCII
 	// AmbiguousPath matches dot segments, and encoded control characters, letters, digits and overlong UTF-8.
 	AmbiguousPath = `(?i:` + rest + `(?:` + separator + dot + `{1,2}(?:(?:` + separator + `|` + semicolon + `|` + cutOff + `|` + encoded + `20)` + rest + `)?|` +
 		encoded + `(?:[01][0-9a-f]|3[0-9]|[46][1-9a-f]|[57][0-9a]|c[01])` + rest + `))`
@@ -39,7 +38,7 @@ func whole(expression string) *regexp.Regexp { return regexp.MustCompile(`^(?:` 
 
 // IsClearPath reports whether a path without its query names the same segments for every application.
 func IsClearPath(path string) bool {
-	return utf8.ValidString(path) && wellFormedPath.MatchString(path) && !ambiguousPath.MatchString(path)
+	return wellFormedPath.MatchString(path) && !ambiguousPath.MatchString(path)
 }
 
 // PathPattern is a path of an AccessPolicy. A segment in braces matches any one segment, and a final "/*" matches
@@ -101,20 +100,14 @@ func anySpelling(segments []string, below bool) string {
 // anyEncoding omits encoded letters and digits, because a path with one is not clear.
 func anyEncoding(text string) string {
 	var b strings.Builder
-	for text != "" {
-		r, size := utf8.DecodeRuneInString(text)
-		char, escapes := text[:size], ""
-		text = text[size:]
-		for _, c := range []byte(char) {
-			escapes += fmt.Sprintf("%s%02x", encoded, c)
-		}
+	for _, c := range []byte(text) {
 		switch {
-		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z', '0' <= r && r <= '9':
-			b.WriteString(char)
-		case r == utf8.RuneError, r == '?', r == '%':
-			b.WriteString(escapes)
+		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9':
+			b.WriteByte(c)
+		case c > '~', c == '?', c == '%':
+			fmt.Fprintf(&b, "%s%02x", encoded, c)
 		default:
-			b.WriteString(`(?:` + regexp.QuoteMeta(char) + `|` + escapes + `)`)
+			fmt.Fprintf(&b, "(?:%s|%s%02x)", regexp.QuoteMeta(string(c)), encoded, c)
 		}
 	}
 	return b.String()

@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,22 +17,26 @@ func TestAnUndecodableAccessPolicyStillIsolates(t *testing.T) {
 	for name, c := range map[string]struct {
 		spec, problem string
 		labels, rules int
+		deniesAll     bool
 	}{
-		"valid":                      {`{podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}]}]}`, "", 1, 1},
-		"a field of a newer CRD":     {`{podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}], methods: [GET]}]}`, "spec.allow[0].methods", 1, 0},
-		"a port of a wrong type":     {`{podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}], ports: [http]}]}`, "decode spec", 1, 0},
-		"a selector of a wrong type": {`{podSelector: db, allow: [{from: [{namespace: web}]}]}`, "decode spec", 0, 0},
+		"valid":                      {`{podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}]}]}`, "", 1, 1, false},
+		"a field of a newer CRD":     {`{podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}], methods: [GET]}]}`, "spec.allow[0].methods", 1, 0, false},
+		"a port of a wrong type":     {`{podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}], ports: [http]}]}`, "spec.allow[0].ports[0]", 1, 0, false},
+		"a selector of a wrong type": {`{podSelector: db, allow: [{from: [{namespace: web}]}]}`, "spec.podSelector", 0, 0, false},
+		"an invalid rule":            {`{podSelector: {matchLabels: {app: db}}, mode: Audit, rules: [{action: deny}]}`, "spec.rules[0].action", 1, 0, true},
+		"an unknown list of rules":   {`{podSelector: {}, allow: [{from: [{namespace: web}]}], deny: [{}]}`, "spec.deny", 0, 0, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			u := &unstructured.Unstructured{}
-			if err := yaml.Unmarshal([]byte(`{kind: AccessPolicy, metadata: {name: db}, spec: `+c.spec+`}`), u); err != nil {
+			if err := yaml.Unmarshal([]byte(`{kind: AccessPolicy, metadata: {name: db, namespace: shop}, spec: `+c.spec+`}`), u); err != nil {
 				t.Fatal(err)
 			}
-			o, rejection := accessPolicyDecoder{}.decode(u)
+			o, rejection := read(t, object.AccessPolicy).kind.Decoder.decode(u)
 			p := o.(*configv1.AccessPolicy)
-			if rejection != "" || !strings.Contains(p.DecodeError, c.problem) || (p.DecodeError == "") != (c.problem == "") ||
-				len(p.Spec.PodSelector.MatchLabels) != c.labels || len(p.Spec.Allow) != c.rules {
-				t.Errorf("rejection %q, error %q, spec %+v", rejection, p.DecodeError, p.Spec)
+			if !strings.Contains(rejection, c.problem) || (rejection == "") != (c.problem == "") ||
+				len(p.Spec.PodSelector.MatchLabels) != c.labels || len(p.Spec.Allow) != c.rules ||
+				p.Spec.Mode != "" || (len(p.Spec.Rules) == 1 && p.Spec.Rules[0].Action == configv1.AccessDeny) != c.deniesAll {
+				t.Errorf("rejection %q, spec %+v", rejection, p.Spec)
 			}
 		})
 	}
@@ -55,8 +60,8 @@ func TestTheSourceDoesNotStartWithUnreadableAccessPolicies(t *testing.T) {
 				t.Fatal(err)
 			}
 			in.collect()
-			if h := in.health(); h.Synced != c.synced || (len(h.Faults) == 0) != c.synced || w.published.NoAccessPolicies != c.unavailable {
-				t.Errorf("health %+v, policies unavailable: %t", h, w.published.NoAccessPolicies)
+			if h := in.health(); h.Synced != c.synced || (len(h.Faults) == 0) != c.synced || slices.Contains(w.published.Unavailable, object.AccessPolicy) != c.unavailable {
+				t.Errorf("health %+v, policies unavailable: %v", h, w.published.Unavailable)
 			}
 		})
 	}

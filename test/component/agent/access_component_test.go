@@ -9,6 +9,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/test/framework/must"
@@ -77,5 +78,16 @@ func TestAccessPolicy(t *testing.T) {
 	stop()
 	c.schedule("web", func(w *meshv1.Workload) { w.PoliciesUnavailable = false })
 	r.await(t, "the policy to be lifted", func() error { return plaintext(addressOf(r.web, appPort)) })
+	r.await(t, "an allowed request", r.meshed)
+
+	// A controller of 0.2.0 sends the grants of other policies, and no Deny rule.
+	everyone, client := mesh.Grant{Principal: mesh.Principals(identityOf(namespace, "client").String())[2]}, identityOf(namespace, "client").String()
+	c.schedule("web", mesh.Policies{Rules: &mesh.Rules{Grants: []mesh.Grant{everyone}, Deny: []mesh.Rule{{Name: "p/rules[0]", Principals: []string{client}}}}}.Encode)
+	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
+	c.schedule("web", func(w *meshv1.Workload) { allow("client")(w); w.Rules, w.KnowsRules = nil, false })
+	r.await(t, "the agent to receive the grant", func() error { return expect(r.pods()["web"].Access.Rules.Grants[0].Principal, client) })
+	awaitApplied()
+	must.NoError(t, forbidden(r.meshed()))
+	c.schedule("web", func(w *meshv1.Workload) { w.KnowsRules = true })
 	r.await(t, "an allowed request", r.meshed)
 }

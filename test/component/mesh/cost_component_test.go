@@ -100,4 +100,16 @@ func TestQuotaEstimatesMatchEnvoy(t *testing.T) {
 		}
 		r.allow(first, list...)
 	})
+	for name, deny := range map[string]bool{"an Allow rule": false, "a Deny rule": true} {
+		to, rules := r.pod("shop", fmt.Sprint("rules-", deny)), &mesh.Rules{}
+		r.allow(to)
+		for i := range grants {
+			paths := []mesh.PathPattern{mesh.PathPattern(fmt.Sprintf("/api/v1/orders-%d/{id}/items", i)), mesh.PathPattern(fmt.Sprintf("/files-%d/*", i))}
+			rules.Allow = append(rules.Allow, mesh.Rule{Name: "p", Principals: []string{first.identity}, Ports: []uint32{echoPort}, Requests: []mesh.RequestMatch{{Paths: paths}}})
+		}
+		if deny {
+			rules.Allow, rules.Deny = nil, rules.Allow
+		}
+		expect(name+" of size 1", envoymesh.GrantSize, rules.Size(), func() { r.setAccess(to, rules, nil) })
+	}
 }

@@ -41,8 +41,9 @@ type workload struct {
 // load on the machine affects them equally. An iteration gives each one turn: run it with -benchtime 200x.
 func BenchmarkPrices(b *testing.B) {
 	for _, w := range []workload{
-		{name: "HTTP", unit: "request", http: true, connections: 8, operations: 8, operate: request, variants: httpVariants()},
-		{name: "HTTPCollector", unit: "request", http: true, collector: true, connections: 8, operations: 8, operate: request, variants: collectorVariants()},
+		{name: "HTTP", unit: "request", http: true, connections: 8, operations: 8, operate: request("/"), variants: httpVariants()},
+		{name: "HTTPCollector", unit: "request", http: true, collector: true, connections: 8, operations: 8, operate: request("/"), variants: collectorVariants()},
+		{name: "HTTPRules", unit: "request", http: true, connections: 8, operations: 8, operate: request(rulePath), variants: ruleVariants()},
 		{name: "HTTPBody", unit: "MiB uploaded", http: true, connections: 1, operations: 4, operate: upload(1 << 20), variants: bufferVariants()},
 		{name: "TCPMessage", unit: "round trip", connections: 8, operations: 16, operate: echoed(100), variants: tcpVariants()},
 		{name: "TCPStream", unit: "8 MiB echoed", connections: 1, operations: 1, operate: echoed(8 << 20), variants: append(tcpVariants(), bufferVariants()...)},
@@ -155,14 +156,15 @@ func (w workload) serve(b *testing.B, p *pod) {
 	}()
 }
 
-const requestHeaders = " / HTTP/1.1\r\nHost: server\r\nUser-Agent: Go-http-client/1.1\r\nAccept-Encoding: gzip\r\nEcho-Body: ok\r\n"
+const requestHeaders = " HTTP/1.1\r\nHost: server\r\nUser-Agent: Go-http-client/1.1\r\nAccept-Encoding: gzip\r\nEcho-Body: ok\r\n"
 
-func request(conn *bufio.ReadWriter) error {
-	return roundTrip(conn, []byte("GET"+requestHeaders+"\r\n"))
+func request(path string) func(*bufio.ReadWriter) error {
+	message := []byte("GET " + path + requestHeaders + "\r\n")
+	return func(conn *bufio.ReadWriter) error { return roundTrip(conn, message) }
 }
 
 func upload(size int) func(*bufio.ReadWriter) error {
-	message := append(fmt.Appendf(nil, "POST%sContent-Length: %d\r\n\r\n", requestHeaders, size), make([]byte, size)...)
+	message := append(fmt.Appendf(nil, "POST /%sContent-Length: %d\r\n\r\n", requestHeaders, size), make([]byte, size)...)
 	return func(conn *bufio.ReadWriter) error { return roundTrip(conn, message) }
 }
 

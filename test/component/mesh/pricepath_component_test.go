@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/mesh/capture"
@@ -48,8 +49,9 @@ func (p path) connect(b *testing.B) net.Conn {
 
 // variant is a change to the resources of a path.
 type variant struct {
-	name  string
-	edits []edit
+	name   string
+	edits  []edit
+	policy func(caller *pod) configv1.AccessPolicySpec // for the server; may be nil
 }
 
 // edit is called with every message of a resource, including those packed in an Any.
@@ -74,6 +76,9 @@ func (r *rig) variantPaths(http bool, variants []variant) (paths []path) {
 		name, before := fmt.Sprint("variant-", i), r.planner.Resources()
 		from, to := r.pod("web", name), r.pod("shop", name)
 		paths = append(paths, path{v.name, from, to, r.service(name, http, to.endpoint(echoPort)).address})
+		if v.policy != nil {
+			r.applyPolicies(to, v.policy(from))
+		}
 		r.sync()
 		edits := append(renameApplication(name), v.edits...)
 		change.Changed = append(change.Changed, r.edited(name, application, edits))

@@ -17,12 +17,15 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/hcm"
 )
 
 type manager = hcmv3.HttpConnectionManager
 
-func without(part string, edits ...edit) variant { return variant{"without " + part, edits} }
+func without(part string, edits ...edit) variant {
+	return variant{name: "without " + part, edits: edits}
+}
 
 func dropHTTPFilter(name string) edit {
 	return each(func(m *manager) {
@@ -60,6 +63,37 @@ func httpVariants() []variant {
 	return append(list, all)
 }
 
+// rulePath is the path of the requests that ruleVariants price.
+const rulePath = "/api/v1/orders/12345/items?page=2"
+
+// ruleVariants prices HTTP rules in the worst order: all name the caller and the method, and the last one allows.
+func ruleVariants() []variant {
+	with := func(name string, mode configv1.PolicyMode, deny, allow int) variant {
+		return variant{name: name, policy: func(caller *pod) configv1.AccessPolicySpec {
+			spec := configv1.AccessPolicySpec{Mode: mode}
+			for i := range deny + allow {
+				rule := configv1.AccessPolicyRule{
+					Action: configv1.AccessAllow, From: []configv1.AccessSource{{Namespace: caller.namespace, ServiceAccount: &caller.name}}, Ports: []int32{echoPort},
+					HTTP: []configv1.HTTPAccess{{Methods: []string{"GET"}, Paths: []configv1.AccessPath{configv1.AccessPath(fmt.Sprintf("/api/v1/orders/{id}/part-%d", i))}}},
+				}
+				if i < deny {
+					rule.Action = configv1.AccessDeny
+				} else if i == deny+allow-1 {
+					rule.HTTP[0].Paths[0] = "/api/v1/orders/{id}/items"
+				}
+				spec.Rules = append(spec.Rules, rule)
+			}
+			return spec
+		}}
+	}
+	wholePort := variant{name: "with a rule for the whole port", policy: func(caller *pod) configv1.AccessPolicySpec {
+		return configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{From: []configv1.AccessSource{{Namespace: caller.namespace}}, Ports: []int32{echoPort}}}}
+	}}
+	return []variant{
+		wholePort, with("with 20 Allow rules", "", 0, 20), with("with 10 Deny and 10 Allow rules", "", 10, 10), with("with 20 Allow rules in audit mode", configv1.PolicyModeAudit, 0, 20),
+	}
+}
+
 // collectorVariants prices the parts that a node has once it has a collector, even while tracing is off.
 func collectorVariants() []variant {
 	return []variant{without("the tracer", each(func(m *manager) { m.Tracing = nil }))}
@@ -77,7 +111,7 @@ func tcpVariants() []variant {
 func bufferVariants() (list []variant) {
 	for _, kib := range []uint32{64, 128, 256, 512, 1024} {
 		limit := wrapperspb.UInt32(kib << 10)
-		list = append(list, variant{fmt.Sprintf("with buffers of %d KiB", kib), []edit{
+		list = append(list, variant{name: fmt.Sprintf("with buffers of %d KiB", kib), edits: []edit{
 			each(func(c *clusterv3.Cluster) { c.PerConnectionBufferLimitBytes = limit }),
 			each(func(l *listenerv3.Listener) {
 				if l.GetStatPrefix() != "outbound_http" { // its limit is the retry buffer

@@ -17,7 +17,8 @@ func TestGrantsOfANamespaceAreLimited(t *testing.T) {
 	add := func(namespace, name string, grants, former int) {
 		p := r.pod(name, time.Unix(int64(len(r.pods)), 0))
 		p.Namespace, p.Name, p.want.Listeners = namespace, name, lifecycle.AllListeners
-		p.Access = &mesh.Access{Restricted: true, Grants: make([]mesh.Grant, grants), Former: make([]mesh.Grant, former)}
+		p.Access = new(mesh.Access).Next(&mesh.Rules{Grants: make([]mesh.Grant, grants)}, nil)
+		p.Access.Former = make([]mesh.Stream, former)
 	}
 	expect := func(want map[string]string, warnings ...string) {
 		t.Helper()
