@@ -144,8 +144,12 @@ func (g *generator) object(k object.Key) object.Object {
 		return g.authPolicy(m)
 	case object.AccessPolicy:
 		return &configv1.AccessPolicy{ObjectMeta: m, Spec: configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{
-			From: []configv1.AccessSource{{Namespace: pick(g, g.namespace(), "not valid")}},
+			From: []configv1.AccessSource{{Namespace: pick(g, g.namespace(), "other")}},
 		}}}}
+	case object.EgressPolicy:
+		return &configv1.EgressPolicy{ObjectMeta: m, Spec: configv1.EgressPolicySpec{
+			Mode: pick(g, "", configv1.PolicyModeAudit), Allow: []configv1.EgressRule{{CIDRs: []configv1.CIDR{pick[configv1.CIDR](g, "192.0.2.0/24", "not valid")}}},
+		}}
 	case configv1.KindTrafficPolicy:
 		return g.trafficPolicy(m)
 	case object.BackendTLSPolicy:

@@ -87,7 +87,7 @@ func (m requestMatcher) entries(r *mesh.Rules, v mesh.Visibility) (entries []*ru
 		deny := action == rbacconfigv3.RBAC_DENY
 		for _, whole := range rules {
 			if one, possible := whole.Reduce(v, deny); possible {
-				entries = append(entries, &rule{Predicate: allOf(m.from(one), m.requests(one.Requests, deny)), OnMatch: m.action(one.Name, action)})
+				entries = append(entries, &rule{Predicate: allOf(m.mayMatch(one.Requests, deny), m.from(one), m.requests(one.Requests, deny)), OnMatch: m.action(one.Name, action)})
 			}
 		}
 	}
@@ -113,6 +113,18 @@ func (m requestMatcher) from(r mesh.Rule) *predicate {
 		return allOf(cmp.Or(anyOf(each(r.Ports, in.isPort)...), in.anyPort), anyOf(each(r.Principals, in.isCaller)...))
 	}
 	return anyOf(via(m.direct), via(m.relayed))
+}
+
+// mayMatch is a cheap test that most requests for other paths fail. It spares them the regular expressions.
+func (m requestMatcher) mayMatch(list []mesh.RequestMatch, deny bool) *predicate {
+	return anyOf(each(list, func(r mesh.RequestMatch) *predicate {
+		return anyOf(each(r.Paths, func(p mesh.PathPattern) *predicate {
+			if p.Word() == "" {
+				return nil
+			}
+			return matches(m.path, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: p.Word()}, IgnoreCase: deny})
+		})...)
+	})...)
 }
 
 // requests returns nil if the list matches all requests.

@@ -76,7 +76,17 @@ func (p PathPattern) Expression(deny bool) string {
 	return b.String()
 }
 
-var percentEncoded = regexp.MustCompile(`%..`)
+var percentEncoded, notAWord = regexp.MustCompile(`%..`), regexp.MustCompile(`%..|\{.*?\}|[^A-Za-z0-9]`)
+
+// Word returns the last run of letters and digits in the pattern, or "". Every clear path that matches has it,
+// though for a Deny rule in any letter case.
+func (p PathPattern) Word() string {
+	words := strings.Fields(notAWord.ReplaceAllString(string(p), " "))
+	if len(words) == 0 {
+		return ""
+	}
+	return words[len(words)-1]
+}
 
 func anySpelling(segments []string, below bool) string {
 	const gap = `(?:` + separator + ignored + `)`

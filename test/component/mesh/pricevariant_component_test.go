@@ -66,7 +66,7 @@ func httpVariants() []variant {
 // rulePath is the path of the requests that ruleVariants price.
 const rulePath = "/api/v1/orders/12345/items?page=2"
 
-// ruleVariants prices HTTP rules in the worst order: all name the caller and the method, and the last one allows.
+// ruleVariants prices HTTP rules that all name the caller, the method and the start of the path. Only the last one allows.
 func ruleVariants() []variant {
 	with := func(name string, mode configv1.PolicyMode, deny, allow int) variant {
 		return variant{name: name, policy: func(caller *pod) configv1.AccessPolicySpec {
