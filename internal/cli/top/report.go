@@ -28,7 +28,7 @@ type Gap struct {
 	Message string `json:"message"`
 }
 
-// RequestRow holds the HTTP and gRPC figures of a route, or of a caller and a Service.
+// RequestRow holds the HTTP and gRPC figures of a route, or of a caller and a Service or an outside host.
 type RequestRow struct {
 	inspect.Flow
 	Requests          uint64             `json:"requests"`
@@ -118,11 +118,12 @@ func (t tables) add(s inspect.Series, period time.Duration) {
 		t.tcp.add(s.Flow, s, period)
 		return
 	}
-	if s.Service != "" {
-		t.services.add(inspect.Flow{Gateway: s.Gateway, Client: s.Client, Service: s.Service, Port: s.Port}, s, period)
+	hasDestination := s.Service != "" || s.Host != ""
+	if hasDestination {
+		t.services.add(inspect.Flow{Gateway: s.Gateway, Client: s.Client, Service: s.Service, Host: s.Host, Port: s.Port}, s, period)
 	}
 	// A Service without routes has no row among the routes. A request that matches no route has one.
-	if s.Route != "" || s.Service == "" {
+	if s.Route != "" || !hasDestination {
 		t.routes.add(inspect.Flow{Gateway: s.Gateway, RouteKind: s.RouteKind, Route: s.Route}, s, period)
 	}
 }
@@ -159,5 +160,5 @@ func (rows table) connectionRows(f Filter) []ConnectionRow {
 
 func compareFlows(a, b inspect.Flow) int {
 	return cmp.Or(cmp.Compare(a.Route, b.Route), cmp.Compare(a.RouteKind, b.RouteKind), cmp.Compare(a.Gateway, b.Gateway),
-		cmp.Compare(a.Client, b.Client), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Peer, b.Peer))
+		cmp.Compare(a.Client, b.Client), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Peer, b.Peer))
 }

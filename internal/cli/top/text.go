@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"net"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -83,7 +84,10 @@ func pair(f inspect.Flow) []string {
 	if caller == "" {
 		caller = f.Gateway + " (Gateway)"
 	}
-	if f.Service == "" {
+	switch {
+	case f.Host != "":
+		destination = net.JoinHostPort(f.Host, strconv.Itoa(int(f.Port))) + " (outside)"
+	case f.Service == "":
 		destination = strings.TrimSpace(f.Peer + " (pod IP)")
 	}
 	return []string{caller, destination}

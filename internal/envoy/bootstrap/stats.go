@@ -18,6 +18,8 @@ func includedPrefixes() []string {
 		hcm.LivePrefix + ".",
 		// Denials by AccessPolicies, and the TCP connections that a change of policy ended.
 		hcm.AccessStatsPrefix + ".", "inbound.rbac.denied",
+		// The same for EgressPolicies.
+		hcm.EgressStatsPrefix + ".", "egress.rbac.denied",
 	}
 }
 

@@ -21,7 +21,7 @@ func statPrefix(table string) string { return strings.ReplaceAll(table, ".", "_"
 // accessLogs returns the access loggers. They are always installed, and runtime keys turn them on or
 // off. Adding a logger later would require a listener update.
 func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
-	var p wire.Packer
+	p := t.packer
 	var logs []*accesslogv3.AccessLog
 	count := func(filter *accesslogv3.AccessLogFilter, m *statsv3.Config) {
 		logs = append(logs, logger(&p, "envoy.access_loggers.stats", filter, m))
@@ -119,19 +119,21 @@ func GRPCServerErrors() []accesslogv3.GrpcStatusFilter_Status {
 // type. For other traffic, Envoy derives a gRPC status from the HTTP status and would treat 200 as a
 // failure.
 func grpcFailure(p *wire.Packer) *accesslogv3.AccessLogFilter {
-	answer := p.Pack(&celv3.ExpressionFilter{Expression: grpcResponse})
 	return all(
 		headerMatches("content-type", `application/grpc([+;].*)?`),
 		&accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_GrpcStatusFilter{
 			GrpcStatusFilter: &accesslogv3.GrpcStatusFilter{Statuses: GRPCServerErrors()},
 		}},
-		&accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_ExtensionFilter{
-			ExtensionFilter: &accesslogv3.ExtensionFilter{
-				Name:       "envoy.access_loggers.extension_filters.cel",
-				ConfigType: &accesslogv3.ExtensionFilter_TypedConfig{TypedConfig: answer},
-			},
-		}},
+		satisfies(p, grpcResponse),
 	)
+}
+
+// satisfies selects the requests for which a CEL expression is true.
+func satisfies(p *wire.Packer, expression string) *accesslogv3.AccessLogFilter {
+	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_ExtensionFilter{ExtensionFilter: &accesslogv3.ExtensionFilter{
+		Name:       "envoy.access_loggers.extension_filters.cel",
+		ConfigType: &accesslogv3.ExtensionFilter_TypedConfig{TypedConfig: p.Pack(&celv3.ExpressionFilter{Expression: expression})},
+	}}}
 }
 
 // percent returns a filter that samples the percentage of requests given by the runtime key, or

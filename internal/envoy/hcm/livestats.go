@@ -30,6 +30,7 @@ const (
 	TagRoute   = "route"
 	TagCluster = "cluster"
 	TagPeer    = "peer" // TCP only: the SPIFFE ID of the destination
+	TagHost    = "host" // with TagPort, a destination outside the cluster
 
 	TagCode  = "code"
 	TagGRPC  = "grpc" // set only for gRPC requests
@@ -54,6 +55,7 @@ const connected, closed = logv3.AccessLogType_TcpUpstreamConnected, logv3.Access
 // liveTags describes the caller's side of a listener. The zero value disables the metrics.
 type liveTags struct {
 	caller, mesh, plain *statsv3.Config_Tag
+	outside             []*statsv3.Config_Tag
 }
 
 func tag(name, format string) *statsv3.Config_Tag {
@@ -68,11 +70,11 @@ func socketMatch(key string) string {
 // gatewayTags returns the tags of a Gateway. The upstream protocol is known only after Envoy has
 // connected, so a failed TLS handshake does not count as plaintext.
 func gatewayTags(namespace, name string) liveTags {
-	return liveTags{tag(TagGateway, namespace+"/"+name), tag(TagMesh, socketMatch("mesh")), tag(TagPlain, "%UPSTREAM_PROTOCOL%")}
+	return liveTags{caller: tag(TagGateway, namespace+"/"+name), mesh: tag(TagMesh, socketMatch("mesh")), plain: tag(TagPlain, "%UPSTREAM_PROTOCOL%")}
 }
 
 func clientTags(namespace, serviceAccount string) liveTags {
-	return liveTags{tag(TagClient, namespace+"/"+serviceAccount), tag(TagMesh, "true"), tag(TagPlain, socketMatch("plaintext"))}
+	return liveTags{caller: tag(TagClient, namespace+"/"+serviceAccount), mesh: tag(TagMesh, "true"), plain: tag(TagPlain, socketMatch("plaintext"))}
 }
 
 func (l liveTags) security() []*statsv3.Config_Tag {
@@ -91,7 +93,7 @@ func liveLogger(p *wire.Packer, filter *accesslogv3.AccessLogFilter, m *statsv3.
 // requestLoggers returns the loggers of a connection manager. Latency has its own, because a request
 // without a response has none, and Envoy logs an error for a missing value.
 func (l liveTags) requestLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
-	flow := []*statsv3.Config_Tag{l.caller, tag(TagRoute, "%ROUTE_NAME%"), tag(TagCluster, "%UPSTREAM_CLUSTER%")}
+	flow := append([]*statsv3.Config_Tag{l.caller, tag(TagRoute, "%ROUTE_NAME%"), tag(TagCluster, "%UPSTREAM_CLUSTER%")}, l.outside...)
 	result := []*statsv3.Config_Tag{tag(TagCode, "%RESPONSE_CODE%"), tag(TagGRPC, "%GRPC_STATUS_NUMBER%"), tag(TagFlags, "%RESPONSE_FLAGS%")}
 	answered := status(accesslogv3.ComparisonFilter_GE, 100, "aether.top.min_status")
 	return []*accesslogv3.AccessLog{
@@ -109,15 +111,20 @@ func (l liveTags) requestLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
 // gauge is always on, because it would otherwise miss the pooled connections that are already open.
 func (l liveTags) connectionLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
 	flow := append(l.security(), l.caller, tag(TagCluster, "%UPSTREAM_CLUSTER%"), tag(TagPeer, "%UPSTREAM_PEER_URI_SAN%"))
-	// UF is omitted, because it remains set after a successful retry.
-	neverConnected := responseFlag("URX", "UH", "UO", "NC", "NR")
+	flow = append(flow, l.outside...)
 	return []*accesslogv3.AccessLog{
-		liveLogger(p, all(percent(LiveStats, 0), anyOf(logType(connected, false), neverConnected)), &statsv3.Config{Counters: []*statsv3.Config_Counter{{
+		liveLogger(p, all(percent(LiveStats, 0), anyOf(logType(connected, false), neverConnected())), &statsv3.Config{Counters: []*statsv3.Config_Counter{{
 			Stat:       &statsv3.Config_Stat{Name: LiveConnects, Tags: slices.Concat(flow, []*statsv3.Config_Tag{tag(TagEvent, "%ACCESS_LOG_TYPE%")})},
 			ValueFixed: wrapperspb.UInt64(1),
 		}}}),
 		liveLogger(p, logType(connected, false), openGauge(LiveOpen, flow)),
 	}
+}
+
+// neverConnected selects the TCP connections that Envoy could not establish. It omits UF, which remains set after a
+// successful retry.
+func neverConnected() *accesslogv3.AccessLogFilter {
+	return responseFlag("URX", "UH", "UO", "NC", "NR")
 }
 
 // openGauge counts open connections. Its logger must get only their first entry. Envoy subtracts when it destroys

@@ -35,10 +35,11 @@ type Pod struct {
 	Namespace, Name string
 	Identity        string // SPIFFE ID
 	Inbound         bool
+	Egress          bool   // outbound only: the destination is outside the cluster
 	Relayed         bool   // inbound only: the connection has no TLS, because it comes through the pod's relay
-	Scope           string // inbound HTTP only: the name of the scope with [Pod.InboundRoutes]
-	Decision        string // inbound TCP only: Allowed, Denied, or empty if no AccessPolicy selects the pod
-	Audited         bool   // inbound TCP only: policies in audit mode would deny the connections
+	Scope           string // inbound and egress HTTP only: the name of the route scope
+	Decision        string // inbound and egress TCP only: Allowed, Denied, or empty if no policy decides
+	Audited         bool   // inbound and egress TCP only: policies in audit mode would deny the connections
 	Chain           string // inbound TCP only: the filter chain under which OpenStreams counts the connections; empty omits them
 	AccessLog       string // path of the JSON Lines access log; empty disables the file logger
 	Collector       bool   // export access logs and traces to wire.CollectorCluster
@@ -81,12 +82,16 @@ func (p Pod) telemetry(tcp bool) telemetry {
 	side("source", "identity", p.Identity)
 	side("source", "namespace", p.Namespace)
 	side("source", "pod", p.Name)
+	side("destination", "address", "%DOWNSTREAM_LOCAL_ADDRESS%")
+	t.live = clientTags(p.Namespace, t.service)
+	if p.Egress {
+		p.addEgress(&t)
+		return t
+	}
 	side("destination", "identity", "%UPSTREAM_PEER_URI_SAN%")
 	side("destination", "namespace", endpointNamespace)
 	side("destination", "pod", endpointPod)
-	side("destination", "address", "%DOWNSTREAM_LOCAL_ADDRESS%")
 	side("destination", "service", "%CLUSTER_METADATA("+EndpointMetadata+":"+ClusterService+")%")
-	t.live = clientTags(p.Namespace, t.service)
 	t.podTags = append([]*statsv3.Config_Tag{
 		{Name: "source_pod", ValueFormat: p.Name}, {Name: "source_namespace", ValueFormat: p.Namespace},
 	}, destinationTags()...)

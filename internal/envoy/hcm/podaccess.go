@@ -1,6 +1,8 @@
 package hcm
 
 import (
+	"cmp"
+
 	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
@@ -133,7 +135,7 @@ func (p Pod) addAccess(t *telemetry) {
 // denialStats returns a logger that counts calls by caller.
 func (t telemetry) denialStats(name string) *statsv3.Config {
 	return &statsv3.Config{
-		StatsScope: &typev3.Scope{Prefix: AccessStatsPrefix, EnableEviction: true, MaxCounters: wrapperspb.UInt32(maxDenialSeries)},
+		StatsScope: &typev3.Scope{Prefix: cmp.Or(t.denialPrefix, AccessStatsPrefix), EnableEviction: true, MaxCounters: wrapperspb.UInt32(maxDenialSeries)},
 		Counters: []*statsv3.Config_Counter{{
 			Stat: &statsv3.Config_Stat{Name: name, Tags: t.denialTags}, ValueFixed: wrapperspb.UInt64(1),
 		}},

@@ -8,6 +8,8 @@ import (
 
 	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
+
+	"aether.io/aether/internal/envoy/wire"
 )
 
 // telemetry describes the access logs, spans and per-pod metrics of one connection manager or TCP proxy.
@@ -28,10 +30,12 @@ type telemetry struct {
 	podTags    []*statsv3.Config_Tag // none disables per-pod metrics
 	live       liveTags
 
-	denied     *accesslogv3.AccessLogFilter // selects the denials of AccessPolicies; nil if there can be none
-	audited    *accesslogv3.AccessLogFilter // selects the calls that audit mode would deny; nil if there can be none
-	streamTags []*statsv3.Config_Tag        // none disables OpenStreams
-	denialTags []*statsv3.Config_Tag
+	denied       *accesslogv3.AccessLogFilter // selects the denials of policies; nil if there can be none
+	audited      *accesslogv3.AccessLogFilter // selects the calls that audit mode would deny; nil if there can be none
+	streamTags   []*statsv3.Config_Tag        // none disables OpenStreams
+	denialTags   []*statsv3.Config_Tag
+	denialPrefix string      // of the metrics; defaults to AccessStatsPrefix
+	packer       wire.Packer // has packed the filters above
 }
 
 func (c Config) telemetry() telemetry { return c.gatewayTelemetry(false) }

@@ -83,7 +83,7 @@ func (p Pod) tcpChains(b *builder, side hcm.Pod, chain chainFunc) []*listenerv3.
 		if s.Principal == "" {
 			callers, side.Decision = p.anyCaller(b), ""
 		}
-		filters, cluster := []*listenerv3.Filter{p.gate(b, s.Chain())}, hcm.ApplicationCluster
+		filters, cluster := []*listenerv3.Filter{p.gate(b, inbound, s.Chain())}, hcm.ApplicationCluster
 		if len(s.Except) > 0 && !side.Relayed {
 			filters, cluster = append(filters, deliverUnless(b, s.Except)), noCluster
 		}
@@ -167,7 +167,7 @@ func (p Pod) setGates(gates map[string]bool) {
 
 // gate returns a filter that checks a runtime key whenever the caller sends data, and closes the connection
 // if the key is off. Envoy would otherwise serve the connections of a removed chain for the drain time.
-func (p Pod) gate(b *builder, chain string) *listenerv3.Filter {
+func (p Pod) gate(b *builder, statPrefix, chain string) *listenerv3.Filter {
 	byDefault := &typev3.FractionalPercent{}
 	if chain == mesh.OpenChain {
 		byDefault.Numerator = 100
@@ -180,7 +180,7 @@ func (p Pod) gate(b *builder, chain string) *listenerv3.Filter {
 	}
 	allow := b.MatcherExtension("allow", &rbacconfigv3.Action{Name: chain, Action: rbacconfigv3.RBAC_ALLOW})
 	return b.Filter("envoy.filters.network.rbac", &rbacv3.RBAC{
-		StatPrefix: inbound, EnforcementType: rbacv3.RBAC_CONTINUOUS,
+		StatPrefix: statPrefix, EnforcementType: rbacv3.RBAC_CONTINUOUS,
 		Matcher: matcherList(&rule{
 			Predicate: &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{SinglePredicate: open}},
 			OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: allow}},

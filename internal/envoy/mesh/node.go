@@ -48,6 +48,8 @@ func (n Node) Resources() ([]*resource.Resource, error) {
 	setHTTPOptions(&b, application, options)
 	b.add(application.GetName(), application)
 
+	n.addEgressClusters(&b)
+
 	if len(n.Identities) > 0 {
 		prefetch := newCluster(&b, prefetchCluster, clusterv3.Cluster_STATIC)
 		prefetch.TransportSocket = clientTLS{prefetch: n.Identities}.transportSocket(&b)
@@ -78,6 +80,7 @@ func (n Node) runtime() envoy.Runtime {
 	}
 	for _, p := range n.Pods {
 		p.setGates(r.Gates)
+		p.setEgressGates(r.Gates)
 		t := n.Telemetry[p.Namespace]
 		r.AccessLogs[p.Namespace] = envoy.AccessLog{Enabled: t.GetAccessLogsEnabled(), SuccessSample: t.GetAccessLogSuccessSampleRate()}
 		r.PodStats[p.Namespace] = t.GetEmitStatsPod()

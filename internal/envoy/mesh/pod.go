@@ -41,6 +41,7 @@ type Pod struct {
 	HTTPPorts []uint32
 	Strict    bool         // the pod refuses plaintext, so its application may trust that header
 	Access    *mesh.Access // the calls that the pod accepts
+	Egress    *Egress      // the outside destinations of the pod; nil omits the listeners for them
 	AccessLog string       // path of the JSON Lines access log; empty disables it
 	Collector bool         // export access logs and traces to the collector
 
@@ -133,10 +134,10 @@ func (p Pod) Needs() []resource.Name {
 	for _, role := range p.roles() {
 		names = append(names, resource.Name{TypeURL: envoy.ListenerType, Name: p.listenerName(role)})
 	}
-	return resource.SortNames(names)
+	return resource.SortNames(append(names, p.EgressNeeds()...))
 }
 
-// Resources returns the pod's listeners, its inbound route scope and the cluster of its relay.
+// Resources returns the pod's listeners, its route scopes and the cluster of its relay.
 func (p Pod) Resources() ([]*resource.Resource, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
@@ -155,6 +156,12 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 			l = p.outbound(&b, role)
 		}
 		b.add(l.GetName(), l)
+	}
+	if p.Egress != nil {
+		b.addScope(p.egressRoutes())
+	}
+	for _, role := range p.egressRoles() {
+		b.add(p.listenerName(role), p.egress(&b, role))
 	}
 	return b.result()
 }

@@ -14,7 +14,7 @@ func Try(shared *Shared) error {
 	err := netns.WithScratch(func(scratch netns.Namespace) error {
 		table, guard := New(scratch), NewGuard(scratch)
 		return errors.Join(
-			table.Apply(Rules{Shared: shared, Observed: true, Strict: true, Slot: mesh.Slots - 1}), table.Close(),
+			table.Apply(Rules{Shared: shared, Observed: true, Strict: true, Slot: mesh.Slots - 1, Egress: EgressCaptured}), table.Close(),
 			guard.Claim([]netip.Addr{netip.AddrFrom4([4]byte{192, 0, 2, 1})}).Protect(true), guard.Close(),
 		)
 	})

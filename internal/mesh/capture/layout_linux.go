@@ -53,6 +53,10 @@ func (id setID) set() *nftables.Set {
 		s.Name, s.KeyType = "nodes", nftables.TypeIPAddr
 	case setNodes6:
 		s.Name, s.KeyType = "nodes6", nftables.TypeIP6Addr
+	case setCluster4:
+		s.Name, s.KeyType = "cluster", nftables.TypeIPAddr
+	case setCluster6:
+		s.Name, s.KeyType = "cluster6", nftables.TypeIP6Addr
 	case setMTLSPorts6:
 		s.Name, s.KeyType = "mtls_ports6", nftables.TypeInetService
 	case setProbePorts:
@@ -98,7 +102,7 @@ func outboundRules(want content) []rule {
 	return slices.Concat([]rule{
 		newRule("from Envoy", meta(expr.MetaKeyMARK, native32(mesh.SocketMark)), accept()),
 		newRule("to the pod itself", meta(expr.MetaKeyOIF, native32(loopbackIndex)), accept()),
-	}, captureRules(want, false), captureRules(want, true))
+	}, captureRules(want, false), captureRules(want, true), egressRules(want))
 }
 
 // The comments of the rules that exist only with shared sets.

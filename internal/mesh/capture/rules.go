@@ -32,7 +32,19 @@ type Rules struct {
 	ProbePorts   []uint16
 	// Slot selects the Envoy that receives new connections, both captured ones and those to mesh.InboundPort.
 	Slot mesh.Slot
+	// Egress applies to new connections that are not captured otherwise, unless they are to the Cluster addresses.
+	Egress Egress
 }
+
+// Egress is the treatment of TCP connections to destinations outside the cluster.
+type Egress uint8
+
+// Values of Egress.
+const (
+	EgressOpen     Egress = iota // they pass
+	EgressCaptured               // they go to Envoy
+	EgressRefused                // they are reset
+)
 
 // Destinations are the addresses to capture. The value is immutable, so build it once and share it
 // between all tables. The zero value is empty.
@@ -65,6 +77,7 @@ func encode(s mesh.Sets) [setCount][]key {
 		setBalancers4: keys(s.LoadBalancers, service4Key), setBalancers6: keys(s.LoadBalancers, service6Key),
 		setNodePorts4: keys(s.NodePorts, port4Key), setNodePorts6: keys(s.NodePorts, port6Key),
 		setNodes4: keys(s.Nodes, ipv4Key), setNodes6: keys(s.Nodes, ipv6Key),
+		setCluster4: keys(s.Cluster, ipv4Key), setCluster6: keys(s.Cluster, ipv6Key),
 	}
 }
 
@@ -85,6 +98,7 @@ func (d Destinations) Sets() mesh.Sets {
 		LoadBalancers: services(d.sets[setBalancers4], d.sets[setBalancers6]),
 		NodePorts:     append(values(d.sets[setNodePorts4], key.port4), values(d.sets[setNodePorts6], key.port6)...),
 		Nodes:         addresses(d.sets[setNodes4], d.sets[setNodes6]),
+		Cluster:       addresses(d.sets[setCluster4], d.sets[setCluster6]),
 	}
 }
 
@@ -110,6 +124,8 @@ const (
 	setNodePorts6
 	setNodes4
 	setNodes6
+	setCluster4
+	setCluster6
 	setCount
 )
 
@@ -124,16 +140,20 @@ type content struct {
 type mode struct {
 	strict bool
 	slot   mesh.Slot
+	egress Egress
 	// shared looks up destinations in the Shared sets, and observed includes the Observed ones.
 	shared, observed bool
 }
 
 func (r Rules) content() content {
-	c := content{mode: mode{strict: r.Strict, slot: r.Slot}, sets: r.Destinations.sets}
+	c := content{mode: mode{strict: r.Strict, slot: r.Slot, egress: r.Egress}, sets: r.Destinations.sets}
 	if r.Shared != nil {
 		c.sets, c.lookup, c.shared, c.observed = [setCount][]key{}, r.Shared, true, r.Observed
 	} else if r.Observed {
 		c.sets[setHTTP4], c.sets[setHTTP6] = r.Destinations.observed4, r.Destinations.observed6
+	}
+	if r.Egress == EgressOpen {
+		c.sets[setCluster4], c.sets[setCluster6] = nil, nil
 	}
 	if c.sets[setMTLSPorts6] = nil; r.IPv6 {
 		c.sets[setMTLSPorts6] = keys([]uint16{mesh.InboundPort}, portKey)
@@ -149,6 +169,7 @@ func (c content) rules() Rules {
 		IPv6:         len(c.sets[setMTLSPorts6]) > 0,
 		Strict:       c.strict,
 		Slot:         c.slot,
+		Egress:       c.egress,
 		ProbeSources: append(values(c.sets[setProbeSources4], key.ipv4), values(c.sets[setProbeSources6], key.ipv6)...),
 		ProbePorts:   values(c.sets[setProbePorts], key.port),
 	}

@@ -16,6 +16,12 @@ func (m *mode) note(comment string) {
 	m.strict = m.strict || comment == strictComment
 	m.shared = m.shared || comment == sharedComment
 	m.observed = m.observed || comment == observedComment
+	switch comment {
+	case egressCapturedComment:
+		m.egress = EgressCaptured
+	case egressRefusedComment:
+		m.egress = EgressRefused
+	}
 	for slot := range mesh.Slots {
 		if comment == slotComment(slot) {
 			m.slot = slot

@@ -20,12 +20,13 @@ const (
 	LoadBalancer             // a Service port at the address of its load balancer
 	NodePort                 // a port of every NodeIP; the address is the unspecified one of its IP family
 	NodeIP                   // an address of a node
+	InCluster                // an address that is not captured, and that EgressPolicies do not apply to
 )
 
 // Destination is one element of a capture set.
 type Destination struct {
 	Kind    Kind
-	Address netip.AddrPort // the port is 0 for PodIP and NodeIP
+	Address netip.AddrPort // the port is 0 for PodIP, NodeIP and InCluster
 }
 
 // Compare orders destinations by kind, then address.
@@ -45,6 +46,8 @@ func SetsOf(list []Destination) mesh.Sets {
 			s.Pods = append(s.Pods, d.Address.Addr())
 		case NodeIP:
 			s.Nodes = append(s.Nodes, d.Address.Addr())
+		case InCluster:
+			s.Cluster = append(s.Cluster, d.Address.Addr())
 		default:
 			*ports[d.Kind] = append(*ports[d.Kind], d.Address)
 		}

@@ -76,5 +76,8 @@ func (p *Planner) computeTopology(t *meshv1.Topology) output {
 	for _, ip := range p.reachable(t.GetIps()) {
 		out.destinations[Destination{NodeIP, netip.AddrPortFrom(ip, 0)}] = nil
 	}
+	if p.listsCluster {
+		p.addClusterAddresses(out, t.GetIps()...)
+	}
 	return out
 }

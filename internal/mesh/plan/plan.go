@@ -71,6 +71,8 @@ type Planner struct {
 	demand    demand
 	watched   []string // namespaces
 
+	listsCluster bool // see SetClusterAddresses
+
 	// Indexes of the inputs.
 	parents  map[portKey]int // number of RoutedPorts for a Service port
 	backends map[portKey]int // number of RoutedPorts that send requests to a Service port
@@ -207,6 +209,11 @@ func (p *Planner) PodNeeds(sandbox string) []resource.Name {
 		return nil
 	}
 	return p.model(pod).Needs()
+}
+
+// EgressNeeds returns the part of PodNeeds that is for the pod's EgressPolicies.
+func (p *Planner) EgressNeeds(sandbox string) []resource.Name {
+	return resource.SortNames(p.model(p.pods[sandbox]).EgressNeeds())
 }
 
 // Accepted reports whether the plan has all the named resources and Envoy has accepted them. o must be

@@ -20,8 +20,9 @@ type Pod struct {
 	// Leaving removes the outbound HTTP listener, so that Envoy closes its connections between requests.
 	// The other listeners stay.
 	Leaving bool
-	Strict  bool         // the pod refuses plaintext
-	Access  *mesh.Access // the calls that the pod accepts; nil accepts all
+	Strict  bool              // the pod refuses plaintext
+	Access  *mesh.Access      // the calls that the pod accepts; nil accepts all
+	Egress  *envoymesh.Egress // the outside destinations of the pod; nil omits the listeners for them
 }
 
 // podKey identifies a local pod in the endpoints of a Service.
@@ -79,7 +80,7 @@ func (p *Planner) SetRoots(pem []byte) error {
 func (p *Planner) model(pod Pod) envoymesh.Pod {
 	return envoymesh.Pod{
 		Sandbox: pod.Sandbox, Netns: pod.Netns, Namespace: pod.Namespace, Name: pod.Name,
-		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving, Strict: pod.Strict, Access: pod.Access,
+		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving, Strict: pod.Strict, Access: pod.Access, Egress: pod.Egress,
 		HTTPPorts: p.declared.httpPorts(podKey{pod.Namespace, pod.Name}),
 		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge, Slot: p.config.Slot,
 	}

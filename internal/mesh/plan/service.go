@@ -56,6 +56,7 @@ func (p *Planner) servicePort(s *meshv1.Service, port *meshv1.Port) envoymesh.Se
 
 func (p *Planner) computeService(s *meshv1.Service) (output, error) {
 	out := output{destinations: map[Destination][]resource.Name{}}
+	p.addServiceAddresses(out, s)
 	captured := p.isCaptured(s)
 	for _, port := range s.GetPorts() {
 		if err := p.addPort(&out, p.servicePort(s, port), captured); err != nil {

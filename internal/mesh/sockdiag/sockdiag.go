@@ -65,9 +65,10 @@ type Socket struct {
 	id     [idSize]byte // includes the socket's cookie, so it cannot match a later connection with the same addresses
 }
 
-// List returns Envoy's sockets in the IP families of a pod's addresses.
-func List(pod netns.Namespace, ips []netip.Addr) (sockets []Socket, err error) {
-	reserved := mesh.ReservedPorts()
+// List returns Envoy's sockets in the IP families of a pod's addresses. otherPorts are those on which Envoy listens
+// in addition to mesh.ReservedPorts.
+func List(pod netns.Namespace, ips []netip.Addr, otherPorts ...uint16) (sockets []Socket, err error) {
+	reserved := append(mesh.ReservedPorts(), otherPorts...)
 	err = call(pod, func(conn *netlink.Conn) error {
 		for family, has := range map[byte]func(netip.Addr) bool{familyIPv4: netip.Addr.Is4, familyIPv6: netip.Addr.Is6} {
 			if !slices.ContainsFunc(ips, has) {

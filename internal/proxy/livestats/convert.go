@@ -51,8 +51,8 @@ func series(name string, m *dto.Metric) inspect.Series {
 	s := inspect.Series{ID: id.Sum64(), Flow: t.flow(), Security: t.security()}
 	switch name {
 	case hcm.LiveRequests:
-		unrouted := s.Route == "" && s.Service == "" // Aether's own 404 has no response flag
-		s.Count, s.Failed = uint64(m.GetCounter().GetValue()), unrouted || t.requestFailed()
+		unrouted := s.Route == "" && s.Service == "" && s.Host == "" // Aether's own 404 has no response flag
+		s.Count, s.Failed = uint64(m.GetCounter().GetValue()), unrouted || t[hcm.TagRoute] == hcm.Denied || t.requestFailed()
 	case hcm.LiveLatency:
 		s.Latency = buckets(m.GetHistogram())
 	case hcm.LiveConnects:
@@ -66,6 +66,11 @@ func series(name string, m *dto.Metric) inspect.Series {
 
 func (t tags) flow() inspect.Flow {
 	f := inspect.Flow{Gateway: t[hcm.TagGateway], Client: t[hcm.TagClient]}
+	if host := t[hcm.TagHost]; host != "" {
+		port, _ := strconv.ParseUint(t[hcm.TagPort], 10, 16) // Envoy formats a port
+		f.Host, f.Port = strings.ToLower(host), uint16(port)
+		return f
+	}
 	f.RouteKind, f.Route = parseRoute(t[hcm.TagRoute])
 	if f.Service, f.Port = parseCluster(t[hcm.TagCluster]); f.Service == "" {
 		f.Peer = parseIdentity(t[hcm.TagPeer])

@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/netns"
 	"aether.io/aether/test/framework/wait"
 )
@@ -33,7 +34,7 @@ spec:
 
 // The test listens on every address that its own DNS server returns.
 func TestKeysFromExternalNames(t *testing.T) {
-	dns, node := startDNS(t), netns.NodeIP().String()
+	dns, node := nameserver.Start(t), netns.NodeIP().String()
 	connections := countConnections(t, guardedPort)
 	encode := base64.RawURLEncoding.EncodeToString
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -49,15 +50,15 @@ func TestKeysFromExternalNames(t *testing.T) {
 			fmt.Fprintf(w, `{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": %q}]}`, encode(key.Public().(ed25519.PublicKey)))
 		}),
 	})
-	dns.set("www.example.com", node)
-	dns.set("four.test", node)
+	dns.Set("www.example.com", node)
+	dns.Set("four.test", node)
 
 	manifests := plainGateway + remoteKeys("hosted", "https://www.example.com/keys", "docs", 443) + remoteKeys("mismatch", "https://four.test/keys", "docs", 443)
 	want := map[string]int{"hosted": http.StatusOK, "mismatch": http.StatusInternalServerError}
 	hosts := map[string]string{"local-literal": "127.0.0.1"}
 	for _, name := range []string{"loopback", "loopback-range", "unspecified", "loopback6", "unspecified6", "mapped"} {
 		hosts[name] = name + ".test"
-		dns.set(hosts[name], guarded[name])
+		dns.Set(hosts[name], guarded[name])
 	}
 	for name, host := range hosts {
 		manifests += external("keys-"+name, host, guardedPort, "") + remoteKeys(name, fmt.Sprintf("http://%s:%d/", host, guardedPort), "keys-"+name, guardedPort)

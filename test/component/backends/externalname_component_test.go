@@ -20,6 +20,7 @@ import (
 
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/netns"
 	"aether.io/aether/test/framework/wait"
 )
@@ -64,7 +65,7 @@ var guarded = map[string]string{
 
 // The test listens on every address that its own DNS server returns.
 func TestExternalNames(t *testing.T) {
-	dns, node := startDNS(t), netns.NodeIP().String()
+	dns, node := nameserver.Start(t), netns.NodeIP().String()
 	netns.AddLocalAddress(t, netip.MustParseAddr(guarded["link-local"]))
 	netns.AddLocalAddress(t, netip.MustParseAddr(guarded["link-local6"]))
 	connections := countConnections(t, guardedPort)
@@ -82,15 +83,15 @@ func TestExternalNames(t *testing.T) {
 		external("local-literal", "127.0.0.1", guardedPort, "") + external("retried", "loopback.test", guardedPort, "retry: {codes: [403]}") +
 		external("mixed", "mixed.test", guardedPort, "")
 	for name, address := range guarded {
-		dns.set(name+".test", address)
+		dns.Set(name+".test", address)
 		manifests += external(name, name+".test", guardedPort, "")
 	}
 	for _, name := range []string{"www.example.com", "four.test", "changing.test", "short.svc.test"} {
-		dns.set(name, node)
+		dns.Set(name, node)
 	}
-	dns.set("six.test", netns.NodeIPv6().String())
+	dns.Set("six.test", netns.NodeIPv6().String())
 	pod := netns.New(t, t.TempDir()) // refuses connections, so that Envoy retries the name's other address
-	dns.set("mixed.test", pod.IP.String(), "127.0.0.1")
+	dns.Set("mixed.test", pod.IP.String(), "127.0.0.1")
 	w := startExternal(t, manifests, ca)
 
 	if got := w.awaitExternal(port, "docs.localhost", http.StatusOK); got.Host != "www.example.com" || got.TLS == nil || got.TLS.ServerName != got.Host {
@@ -101,7 +102,7 @@ func TestExternalNames(t *testing.T) {
 			t.Errorf("%s: the backend saw %+v", host, got)
 		}
 	}
-	dns.set("changing.test", "127.0.0.1")
+	dns.Set("changing.test", "127.0.0.1")
 
 	// Another Gateway on the same proxy needs its own opt-in.
 	w.awaitExternal(otherPort, "four.example.com", http.StatusInternalServerError)

@@ -15,12 +15,13 @@ import (
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/netns"
 )
 
 // The first login must succeed. The test listens on every address that its own DNS server returns.
 func TestLoginAtAHostedProvider(t *testing.T) {
-	dns, node := startDNS(t), netns.NodeIP().String()
+	dns, node := nameserver.Start(t), netns.NodeIP().String()
 	connections := countConnections(t, guardedPort)
 	ca, roots := keypair.Authority(t, "public", nil), filepath.Join(t.TempDir(), "roots.pem")
 	if err := os.WriteFile(roots, ca.CertPEM(), 0o600); err != nil {
@@ -33,9 +34,9 @@ func TestLoginAtAHostedProvider(t *testing.T) {
 	serveEcho(t, echo.Config{Name: "four", Address: node, Port: backendPort})
 	serveEcho(t, echo.Config{Address: node, Port: 443, Handler: issuer, TLS: &tls.Config{Certificates: []tls.Certificate{*certificate}, MinVersion: tls.VersionTLS12}})
 	for _, name := range []string{"www.example.com", "api.example.com", "four.test"} {
-		dns.set(name, node)
+		dns.Set(name, node)
 	}
-	dns.set("loopback.test", guarded["loopback"])
+	dns.Set("loopback.test", guarded["loopback"])
 
 	cases := []struct {
 		name, fields string

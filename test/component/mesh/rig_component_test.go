@@ -130,6 +130,10 @@ func (r *rig) sync() {
 		wait.For(r.t, "the pod has its listeners", func() error {
 			return p.CheckListeners(r.slot.Port(mesh.TCPPort), r.slot.Port(mesh.PodPort), r.slot.Port(mesh.InboundPort))
 		})
+		if rules.Egress = capture.EgressOpen; p.plan.Egress.IsActive() {
+			wait.For(r.t, "the pod has its egress listeners", func() error { return p.CheckListeners(r.slot.EgressPorts()...) })
+			rules.Egress = capture.EgressCaptured
+		}
 		rules.Observed = r.planner.IsObserved(p.namespace)
 		if rules.IPv6 = p.IPv6.IsValid(); p.plan.Leaving {
 			must.NoError(r.t, p.table.Apply(capture.Rules{}))

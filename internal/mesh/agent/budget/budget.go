@@ -36,9 +36,10 @@ const (
 // Pod is a pod in which Envoy listens.
 type Pod struct {
 	warning.Pod
-	Netns netns.Namespace
-	IPs   []netip.Addr
-	Slot  mesh.Slot // that of this agent's Envoy
+	Netns       netns.Namespace
+	IPs         []netip.Addr
+	Slot        mesh.Slot // that of this agent's Envoy
+	EgressPorts []uint16  // those on which it listens
 }
 
 // Config configures an Enforcer. All fields are required.
@@ -130,11 +131,11 @@ func (e *Enforcer) list() (sockets []socket, err error) {
 	pods := e.c.Pods()
 	for i := range pods {
 		pod := &pods[i]
-		found, listErr := sockdiag.List(pod.Netns, pod.IPs)
+		found, listErr := sockdiag.List(pod.Netns, pod.IPs, pod.EgressPorts...)
 		if listErr != nil && !errors.Is(listErr, netns.ErrGone) {
 			err = listErr
 		}
-		own := pod.Slot.Ports()
+		own := append(pod.Slot.Ports(), pod.EgressPorts...)
 		for _, s := range found {
 			if s.Listener == 0 || slices.Contains(own, s.Listener) {
 				sockets = append(sockets, socket{s, pod})

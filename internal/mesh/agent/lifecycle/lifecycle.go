@@ -16,6 +16,7 @@ import (
 	"cmp"
 	"time"
 
+	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -78,7 +79,29 @@ type Rules struct {
 	Table   bool // the table exists
 	Capture bool // the capture sets are filled
 	Strict  bool // plaintext is refused
+	Egress  capture.Egress
 }
+
+// Egress is the state of a pod's EgressPolicies.
+type Egress struct {
+	Selected, Enforced bool // by any policy, and by one that is not in audit mode
+	Listening          bool // Envoy has accepted the listeners for them, and their sockets exist
+	Failed             bool // Envoy is not running, or has rejected those listeners
+}
+
+// rule leaves a running pod alone while Envoy starts to listen, so that no allowed connection fails.
+func (e Egress) rule() capture.Egress {
+	switch {
+	case e.Selected && e.Listening:
+		return capture.EgressCaptured
+	case e.Enforced && e.Failed:
+		return capture.EgressRefused
+	}
+	return capture.EgressOpen
+}
+
+// isReady reports whether the pod needs no further listeners.
+func (e Egress) isReady() bool { return !e.Selected || e.Listening }
 
 // Condition is a pod's Meshed condition. The zero value means that it has none.
 type Condition struct {
@@ -105,6 +128,7 @@ type Facts struct {
 	Strict      bool // its namespace is strict
 	Condition   Condition
 	SVIDFailure SVIDFailure
+	Egress      Egress
 	// Withdrawal is the condition of a pod that belongs in the mesh, but that the agent has Excluded because
 	// it cannot serve it. It is zero for any other pod.
 	Withdrawal Condition
@@ -237,7 +261,7 @@ func (s State) join(f Facts) Phase {
 	switch {
 	case (s.Phase == Pending || s.Phase == Blocked) && f.SVID:
 		return Starting
-	case s.Phase == Starting && f.Listening:
+	case s.Phase == Starting && f.Listening && f.Egress.isReady():
 		return Capturing
 	case s.Phase == Capturing && s.rulesApplied(f):
 		return Enrolled

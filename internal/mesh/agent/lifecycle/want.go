@@ -58,12 +58,12 @@ func (s State) Want(f Facts, t Timing, now time.Time) Want {
 func (s State) rules(f Facts) *Rules {
 	switch s.Phase {
 	case Capturing, Enrolled:
-		return &Rules{Table: true, Capture: true, Strict: f.Strict && s.Settled}
+		return &Rules{Table: true, Capture: true, Strict: f.Strict && s.Settled, Egress: f.Egress.rule()}
 	case Blocked:
 		// Captured connections find no listener. Peers fall back to plaintext, which must fail in any namespace.
-		return &Rules{Table: true, Capture: true, Strict: true}
+		return &Rules{Table: true, Capture: true, Strict: true, Egress: Egress{Enforced: f.Egress.Enforced, Failed: true}.rule()}
 	case Unenrolling, Lingering:
-		return &Rules{Table: true, Capture: true}
+		return &Rules{Table: true, Capture: true, Egress: f.Egress.rule()}
 	case Releasing, Draining:
 		return &Rules{Table: true} // open connections hang without the table's address translation
 	case Removing:
@@ -133,7 +133,7 @@ func (s State) Waiting(f Facts, t Timing, now time.Time) string {
 		return "the pod's sandbox"
 	case s.Phase == Pending || s.Phase == Blocked:
 		return "the pod's SVID"
-	case s.Phase != Enrolled && s.Phase != Capturing:
+	case s.Phase != Enrolled && s.Phase != Capturing, !f.Egress.isReady():
 		return "Envoy to listen in the pod"
 	case s.Phase == Capturing || !s.rulesApplied(f):
 		return "the pod's nftables rules"

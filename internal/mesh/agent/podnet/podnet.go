@@ -60,18 +60,26 @@ type Spec struct {
 
 	AwaitListeners bool // poll until Envoy's sockets exist
 	AwaitIdle      bool // poll until they have no connections
+	Egress         EgressSpec
+}
+
+// EgressSpec is the part of a Spec for the listeners of EgressPolicies.
+type EgressSpec struct {
+	Present                   bool // Envoy may listen on their ports. Otherwise the application may.
+	AwaitListeners, AwaitIdle bool // like those of the Spec
 }
 
 // Status is the observed state of a sandbox.
 type Status struct {
-	Gone         bool             // the network namespace was deleted
-	Rules        *lifecycle.Rules // nil before the first write and after a failed one
-	Generation   uint64           // the generation of the Spec whose Rules were last written
-	Term         uint64           // the Term in which Rules were written; 0 if they were not
-	Listening    bool             // set only during Spec.AwaitListeners
-	Idle         bool             // set only during Spec.AwaitIdle
-	Error        string           // the error of the last attempt
-	ForeignStack string           // why the pod's traffic bypasses the namespace's network stack; empty if it does not
+	Gone                        bool             // the network namespace was deleted
+	Rules                       *lifecycle.Rules // nil before the first write and after a failed one
+	Generation                  uint64           // the generation of the Spec whose Rules were last written
+	Term                        uint64           // the Term in which Rules were written; 0 if they were not
+	Listening                   bool             // set only during Spec.AwaitListeners
+	Idle                        bool             // set only during Spec.AwaitIdle
+	EgressListening, EgressIdle bool             // the same for Spec.Egress
+	Error                       string           // the error of the last attempt
+	ForeignStack                string           // why the pod's traffic bypasses the namespace's network stack; empty if it does not
 }
 
 // Worker maintains one sandbox. Its methods are safe for concurrent use.
@@ -123,7 +131,13 @@ func (w *Worker) Set(s Spec) {
 // filter clears the results that s does not ask for, so that a later wait starts afresh.
 func (s Spec) filter(st Status) Status {
 	st.Listening, st.Idle = st.Listening && s.AwaitListeners, st.Idle && s.AwaitIdle
+	st.EgressListening, st.EgressIdle = st.EgressListening && s.Egress.AwaitListeners, st.EgressIdle && s.Egress.AwaitIdle
 	return st
+}
+
+// isWaiting reports whether st lacks a result that s asks for.
+func (s Spec) isWaiting(st Status) bool {
+	return s.AwaitListeners && !st.Listening || s.AwaitIdle && !st.Idle || s.Egress.AwaitListeners && !st.EgressListening || s.Egress.AwaitIdle && !st.EgressIdle
 }
 
 // Status returns the observed state.
@@ -218,7 +232,7 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	if !reflect.DeepEqual(status, old) {
 		w.c.Wake()
 	}
-	if err != nil || spec.AwaitListeners && !status.Listening || spec.AwaitIdle && !status.Idle {
+	if err != nil || spec.isWaiting(status) {
 		return now.Add(w.polls.Next())
 	}
 	w.polls.Reset()
@@ -226,8 +240,7 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 }
 
 // sync applies spec and updates status. If full is set, it trusts no earlier result.
-func (w *Worker) sync(spec Spec, status *Status, full bool) (err error) {
-	namespace := w.c.Sandbox.NetNS
+func (w *Worker) sync(spec Spec, status *Status, full bool) error {
 	if full {
 		sources, err := w.c.ProbeSourcesOf(w.c.Sandbox)
 		if err != nil {
@@ -249,23 +262,35 @@ func (w *Worker) sync(spec Spec, status *Status, full bool) (err error) {
 		}
 		status.Rules, status.Generation, status.Term = spec.Rules, spec.Generation, w.term
 	}
-	if spec.AwaitListeners && !status.Listening {
-		if err = namespace.CheckListeners(w.c.Slot.Ports()...); errors.Is(err, netns.ErrGone) {
-			return err
-		}
-		status.Listening = err == nil
-	}
-	if spec.AwaitIdle && !status.Idle {
-		open, err := namespace.OpenConnections(mesh.ReservedPorts()...)
-		if err != nil {
-			return err
-		}
-		status.Idle = open == 0
+	if err := w.checkSockets(spec, status); err != nil {
+		return err
 	}
 	if b := w.c.Sandbox; !w.stored || b.Phase != spec.Phase || b.EnrolledWhileRunning != spec.WhileRunning {
 		return w.store(spec)
 	}
 	return nil
+}
+
+// checkSockets looks for the results that spec waits for.
+func (w *Worker) checkSockets(spec Spec, status *Status) error {
+	var errs []error
+	listens := func(ports []uint16) bool {
+		err := w.c.Sandbox.NetNS.CheckListeners(ports...)
+		if errors.Is(err, netns.ErrGone) {
+			errs = append(errs, err)
+		}
+		return err == nil
+	}
+	isIdle := func(ports []uint16) bool {
+		open, err := w.c.Sandbox.NetNS.OpenConnections(ports...)
+		errs = append(errs, err)
+		return err == nil && open == 0
+	}
+	status.Listening = status.Listening || spec.AwaitListeners && listens(w.c.Slot.Ports())
+	status.Idle = status.Idle || spec.AwaitIdle && isIdle(mesh.ReservedPorts()) && (!spec.Egress.Present || isIdle(mesh.EgressPorts()))
+	status.EgressListening = status.EgressListening || spec.Egress.AwaitListeners && listens(w.c.Slot.EgressPorts())
+	status.EgressIdle = status.EgressIdle || spec.Egress.AwaitIdle && isIdle(w.c.Slot.EgressPorts())
+	return errors.Join(errs...)
 }
 
 func (w *Worker) store(spec Spec) error {
@@ -292,7 +317,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 	if !spec.Rules.Table {
 		return w.table.Delete()
 	}
-	rules := capture.Rules{Slot: w.c.Slot, Strict: spec.Rules.Strict, ProbePorts: spec.ProbePorts, ProbeSources: w.sources}
+	rules := capture.Rules{Slot: w.c.Slot, Strict: spec.Rules.Strict, Egress: spec.Rules.Egress, ProbePorts: spec.ProbePorts, ProbeSources: w.sources}
 	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, func(a netip.Addr) bool { return a.Is6() && a.IsGlobalUnicast() })
 	if spec.Rules.Capture {
 		rules.Destinations, rules.Shared, rules.Observed = *spec.Destinations, w.c.Shared, spec.Observed

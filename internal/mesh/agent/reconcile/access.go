@@ -54,6 +54,9 @@ func (r *Reconciler) markAccessSent(serial uint64) {
 		if p.sent.access != p.admitted {
 			p.sent = sentAccess{p.admitted, serial}
 		}
+		if e := &p.egress; e.sent != e.admitted {
+			e.sent, e.serial = e.admitted, serial
+		}
 	}
 }
 
@@ -62,7 +65,7 @@ func (r *Reconciler) markAccessSent(serial uint64) {
 func (r *Reconciler) unenforced() []resource.Name {
 	var names []resource.Name
 	for uid, w := range r.workloads {
-		if p := r.pods[uid]; (w.GetAccess() != nil || w.GetAudit() != nil) && p != nil && !r.enforces(p) {
+		if p := r.pods[uid]; (w.GetAccess() != nil || w.GetAudit() != nil || w.GetEgress() != nil || w.GetEgressAudit() != nil) && p != nil && !r.enforces(p) {
 			names = append(names, resource.Name{TypeURL: workloadType, Name: uid})
 		}
 	}
@@ -74,7 +77,7 @@ func (r *Reconciler) enforces(p *pod) bool {
 		return !p.facts.Running // a running pod's sandbox has yet to be found
 	}
 	hasRules := p.facts.Rules != nil && (p.facts.Rules.Strict || !p.Access.IsRestricted())
-	return hasRules && r.hasAccess(p) && p.admitted.Size() == p.Access.Size() && (!p.hasNarrowed() || p.review.isCurrent())
+	return hasRules && r.hasAccess(p) && r.appliesEgress(p) && p.admitted.Size() == p.Access.Size() && (!p.hasNarrowed() || p.review.isCurrent())
 }
 
 // hasAccess reports whether Envoy has accepted the admitted access of a pod.

@@ -23,9 +23,14 @@ func (r *Reconciler) Served() []budget.Pod { return *cmp.Or(r.served.Load(), new
 func (r *Reconciler) publishServed() {
 	var served []budget.Pod
 	for _, p := range r.pods {
-		if p.worker != nil {
-			served = append(served, budget.Pod{Pod: p.ref(), Netns: p.sandbox.NetNS, IPs: p.sandbox.IPs, Slot: r.c.Plan.Slot})
+		if p.worker == nil {
+			continue
 		}
+		one := budget.Pod{Pod: p.ref(), Netns: p.sandbox.NetNS, IPs: p.sandbox.IPs, Slot: r.c.Plan.Slot}
+		if p.EgressListening {
+			one.EgressPorts = one.Slot.EgressPorts()
+		}
+		served = append(served, one)
 	}
 	r.served.Store(&served)
 }
@@ -34,10 +39,11 @@ func (r *Reconciler) publishServed() {
 func (p *pod) joined() time.Time { return cmp.Or(p.sandbox.Since, p.known) }
 
 // admitGrants limits the grants that the pods of each namespace have on the node, because each is a filter
-// chain in Envoy. Older pods come first, and current grants before former ones. An omitted grant is denied.
+// chain in Envoy. Older pods come first, and current grants before outside destinations and former grants.
+// An omitted grant is denied.
 func (r *Reconciler) admitGrants() {
-	pods := slices.SortedFunc(maps.Values(r.pods), func(a, b *pod) int { return cmp.Or(a.joined().Compare(b.joined()), cmp.Compare(a.uid, b.uid)) })
-	pods = slices.DeleteFunc(pods, func(p *pod) bool {
+	all := slices.SortedFunc(maps.Values(r.pods), func(a, b *pod) int { return cmp.Or(a.joined().Compare(b.joined()), cmp.Compare(a.uid, b.uid)) })
+	pods := slices.DeleteFunc(slices.Clone(all), func(p *pod) bool {
 		free := r.c.MaxGrants == 0 || p.Access == nil || p.want.Listeners == lifecycle.NoListeners
 		if free {
 			p.admitted = p.Access
@@ -45,13 +51,14 @@ func (r *Reconciler) admitGrants() {
 		return free
 	})
 	free, limited := map[string]int{}, make([]*mesh.Access, len(pods))
-	for _, p := range pods {
+	for _, p := range all {
 		free[p.Namespace] = r.c.MaxGrants
 	}
 	for i, p := range pods {
 		limited[i] = p.Access.Limit(free[p.Namespace])
 		free[p.Namespace] -= limited[i].Size()
 	}
+	r.admitEgress(all, free)
 	for i, p := range pods {
 		a := limited[i].WithEarlier(p.Access, free[p.Namespace])
 		free[p.Namespace] -= len(a.Former) + len(a.Narrowed)

@@ -55,7 +55,7 @@ func (r *Reconciler) planPods() {
 		if err := r.planner.SetPod(plan.Pod{
 			Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, Namespace: p.Namespace, Name: p.Name,
 			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP, Access: p.admitted,
-			Strict: p.Strict,
+			Strict: p.Strict, Egress: p.egress.admitted,
 		}); err != nil {
 			p.planError = err.Error()
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/agent/podnet"
 	"aether.io/aether/internal/mesh/agent/svidstore"
@@ -36,6 +37,7 @@ type pod struct {
 	admitted    *mesh.Access // the part of Access that fits the namespace's quota
 	sent        sentAccess
 	review      review
+	egress      egressProgress
 	portInUse   time.Time // since when the application keeps Envoy from listening; zero if it does not
 
 	// The results of the last step.
@@ -56,7 +58,12 @@ type progress struct {
 	ProbePorts []uint16        `json:"probePorts,omitempty"`
 	Access     *mesh.Access    `json:"access,omitempty"`
 	// NewerPolicies means that a controller of 0.2.0 cannot read what Access came from.
-	NewerPolicies bool `json:"newerPolicies,omitempty"`
+	NewerPolicies bool              `json:"newerPolicies,omitempty"`
+	Egress        *envoymesh.Egress `json:"egress,omitempty"`
+	// EgressListening means that Envoy has started the listeners for Egress in the sandbox.
+	EgressListening bool `json:"egressListening,omitempty"`
+	// EgressFailed means that it could not start them. The value stays until it has.
+	EgressFailed bool `json:"egressFailed,omitempty"`
 	// StaleIPs are the addresses of a deleted sandbox. The pod's status may still list them when they
 	// already belong to another pod, which must not get this pod's identity.
 	StaleIPs []netip.Addr `json:"staleIPs,omitempty"`
@@ -139,6 +146,9 @@ func (r *Reconciler) detach(p *pod, now time.Time) {
 	p.worker.Release()
 	p.finish(errDeleted)
 	p.worker, p.sandbox, p.SandboxID, p.State, p.planError = nil, sandbox.Sandbox{}, "", lifecycle.Deleted(now), ""
+	if p.EgressListening = false; !p.Egress.IsActive() {
+		p.Egress = nil
+	}
 }
 
 func (r *Reconciler) membership(p *pod) lifecycle.Membership {
@@ -173,6 +183,7 @@ func (r *Reconciler) observe(p *pod, enrolled map[string]bool, now time.Time) (f
 	}
 	status := p.worker.Status()
 	f.SVID, f.Listening, f.Idle, f.Rules, f.RulesError = svid.ValidAt(now), status.Listening, status.Idle, r.rulesOf(status), status.Error
+	f.Egress = r.observeEgress(p, status)
 	switch {
 	case (p.State.Phase == lifecycle.Pending || p.State.Phase == lifecycle.Blocked) && svidErr != nil:
 		cause = svidErr.Error()
@@ -208,6 +219,7 @@ func (r *Reconciler) advancePods(now time.Time) time.Time {
 			r.c.Wake.Send() // the next phase may be complete already
 		}
 		p.State, p.facts, p.want = state, facts, state.Want(facts, r.c.Timing, now)
+		p.EgressListening = p.EgressListening && p.want.Listeners != lifecycle.NoListeners
 		r.checkPorts(p, now)
 		if p.waiting = state.Waiting(facts, r.c.Timing, now); p.waiting == "" {
 			p.finish(nil)
@@ -242,6 +254,7 @@ func (r *Reconciler) configurePods() {
 			Observed:       r.planner.IsObserved(p.Namespace),
 			AwaitListeners: phase == lifecycle.Starting && r.loaded && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
 			AwaitIdle:      phase == lifecycle.Draining,
+			Egress:         r.egressSpec(p),
 		}
 		if r.captured.revision == 0 && spec.Rules != nil && spec.Rules.Capture {
 			spec.Rules = nil // the destinations are unknown, so keep those in the table

@@ -8,6 +8,7 @@ package reconcile
 import (
 	"context"
 	"log/slog"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/delivery"
 	"aether.io/aether/internal/mesh/agent/feed"
+	"aether.io/aether/internal/mesh/agent/hostnames"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/agent/meshfile"
 	"aether.io/aether/internal/mesh/agent/podnet"
@@ -104,7 +106,8 @@ type Reconciler struct {
 	sent      []sentRevision             // Mesh revisions that Envoy has not answered, oldest first
 	answered  uint64                     // the latest Mesh revision that it has
 
-	captured captured
+	captured  captured
+	hostnames *hostnames.Resolver
 }
 
 // New returns a Reconciler. It does no I/O.
@@ -118,6 +121,7 @@ func New(c Config) (*Reconciler, error) {
 		c: c, steps: steps, metrics: m, restored: make(chan struct{}), records: newRecords(), pods: map[string]*pod{},
 		planner: plan.New(c.Plan), sender: delivery.New(c.Envoy, steps.Send), sets: sets.New(),
 		listeners: map[string]bool{}, svids: map[string]*svidstore.SVID{},
+		hostnames: hostnames.New(hostnames.Config{Lookup: net.DefaultResolver.LookupNetIP, Wake: c.Wake.Send, Log: c.Log}),
 	}, nil
 }
 
@@ -126,6 +130,7 @@ func New(c Config) (*Reconciler, error) {
 func (r *Reconciler) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer r.tasks.Wait()
+	defer r.hostnames.Wait()
 	defer stop()
 	defer r.sender.Stop()
 	if err := r.restore(ctx); err != nil {
@@ -172,6 +177,7 @@ func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now
 	next.add(r.findSandboxes(ctx, now))
 	next.add(r.advancePods(now))
 	r.applyCensus()
+	next.add(r.resolveEgress(ctx, now))
 	r.admitGrants()
 	r.planPods()
 	r.publishServed()

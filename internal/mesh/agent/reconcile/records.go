@@ -187,6 +187,7 @@ func (r *Reconciler) setWorkload(name resource.Name, res *resource.Resource) err
 	p := r.pod(w.GetUid(), time.Now())
 	p.update(w)
 	r.setPolicies(p, w, policies)
+	r.setEgress(p, w, policies)
 	return nil
 }
 

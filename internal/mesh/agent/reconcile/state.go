@@ -35,7 +35,7 @@ func (r *Reconciler) restore(ctx context.Context) error {
 	defer r.mu.Unlock()
 	now := time.Now()
 	for uid, s := range saved {
-		s.State, s.SandboxID = lifecycle.Deleted(now), ""
+		s.State, s.SandboxID, s.EgressListening = lifecycle.Deleted(now), "", false
 		r.pod(uid, now).progress = s
 	}
 	for _, b := range sandboxes {
@@ -43,7 +43,7 @@ func (r *Reconciler) restore(ctx context.Context) error {
 		gone := errors.Is(b.NetNS.Verify(), netns.ErrGone)
 		switch {
 		case !gone && s.SandboxID == b.ID && slices.Contains(lifecycle.Phases(), s.State.Phase):
-			r.attach(ctx, b, s.State, now)
+			r.attach(ctx, b, s.State, now).EgressListening = s.EgressListening
 		case !gone && p.worker == nil:
 			r.attach(ctx, b, recordedState(b, now), now)
 		case p.worker == nil:

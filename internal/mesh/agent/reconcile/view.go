@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/model/mesh"
@@ -23,6 +24,7 @@ type Pod struct {
 	Waiting      string              `json:"waiting,omitempty"` // the unfinished step of joining
 	Strict       bool                `json:"strict"`            // the pod refuses plaintext now
 	Access       *mesh.Access        `json:"access,omitempty"`  // the sum of the pod's AccessPolicies
+	Egress       *envoymesh.Egress   `json:"egress,omitempty"`  // the sum of its EgressPolicies
 	Condition    lifecycle.Condition `json:"condition,omitzero"`
 	Sandbox      string              `json:"sandbox,omitempty"`
 	Netns        string              `json:"netns,omitempty"`
@@ -39,7 +41,7 @@ func (r *Reconciler) Pods() []Pod {
 		v := Pod{
 			Namespace: p.Namespace, Name: p.Name, UID: uid, Identity: p.Identity, State: p.State.Phase, Since: p.State.Since,
 			Exclusion: r.workloads[uid].GetExclusion(), Waiting: p.waiting, Strict: p.facts.Rules != nil && p.facts.Rules.Strict,
-			Condition: p.facts.Condition, Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, IPs: p.sandbox.IPs, Access: p.Access,
+			Condition: p.facts.Condition, Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, IPs: p.sandbox.IPs, Access: p.Access, Egress: p.Egress,
 		}
 		if svid := r.svids[p.Identity]; svid != nil && p.want.SVID {
 			v.SVIDNotAfter = svid.NotAfter

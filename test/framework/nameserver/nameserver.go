@@ -1,6 +1,5 @@
-//go:build component
-
-package backends_test
+// Package nameserver is a DNS server for tests that run inside [netns.Main].
+package nameserver
 
 import (
 	"net"
@@ -14,15 +13,15 @@ import (
 	"aether.io/aether/test/framework/netns"
 )
 
-// zone is a DNS server in the test's network namespace.
-type zone struct {
+// Zone is a DNS server in the test's network namespace.
+type Zone struct {
 	mu      sync.Mutex
 	records map[string][]netip.Addr // by name, without the final dot
 }
 
-// startDNS makes a new server the only resolver of the processes that the test starts. Their search list
+// Start makes a new server the only resolver of the processes that the test starts. Their search list
 // resembles that of a pod.
-func startDNS(t *testing.T) *zone {
+func Start(t *testing.T) *Zone {
 	t.Helper()
 	conn, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:53")
 	if err != nil {
@@ -30,7 +29,7 @@ func startDNS(t *testing.T) *zone {
 	}
 	t.Cleanup(func() { _ = conn.Close() })
 	netns.ReplaceFile(t, "/etc/resolv.conf", "nameserver 127.0.0.1\nsearch svc.test\noptions ndots:5\n")
-	z := &zone{records: map[string][]netip.Addr{}}
+	z := &Zone{records: map[string][]netip.Addr{}}
 	go func() { // returns when conn is closed
 		for packet := make([]byte, 1500); ; {
 			n, from, err := conn.ReadFrom(packet)
@@ -43,7 +42,8 @@ func startDNS(t *testing.T) *zone {
 	return z
 }
 
-func (z *zone) set(name string, addresses ...string) {
+// Set replaces the addresses of a name.
+func (z *Zone) Set(name string, addresses ...string) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.records[name] = nil
@@ -52,7 +52,7 @@ func (z *zone) set(name string, addresses ...string) {
 	}
 }
 
-func (z *zone) answer(query []byte) []byte {
+func (z *Zone) answer(query []byte) []byte {
 	var m dnsmessage.Message
 	if m.Unpack(query) != nil || len(m.Questions) != 1 {
 		return nil
