@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,7 +44,9 @@ type analysis struct {
 	ignore []string
 	output string
 
-	withoutAether bool // the cluster has Ingresses, but lacks Aether's CRDs
+	withoutPods   bool            // the pods of a cluster are not checked
+	settings      remote.Settings // of the cluster; zero if unknown
+	withoutAether bool            // the cluster has Ingresses, but lacks Aether's CRDs
 }
 
 func analyzeCommand() *cobra.Command {
@@ -130,6 +133,7 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 	s.Float64Var(&a.c.System.TraceSampleRate, "trace-sample-rate", otlpflag.DefaultSampleRate, "value of the chart's otel.traceSampleRate, which MeshConfigs inherit")
 	s.BoolVar(&a.c.System.TraceExport, "trace-export", false, "value of the chart's otel.traceExport, which MeshConfigs inherit")
 	a.prefixFlag(cmd)
+	a.defaultAccessFlag(cmd)
 	s.StringVar(&a.failOn, "fail-on", string(code.Error), "lowest severity that causes exit status 1: error, warning, info or never")
 	s.StringSliceVar(&a.ignore, "ignore", nil, "finding codes to leave out of the report")
 	outputFlag(cmd, &a.output, ", a list of findings")
@@ -143,6 +147,19 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 func (a *analysis) prefixFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&a.c.Assumed.Ingress.AnnotationPrefix, "annotation-prefix", "",
 		"prefix of the annotations of Ingresses, if an IngressClass is assumed (default "+nginx.DefaultPrefix+")")
+}
+
+// defaultAccessFlag adds the flag for the default of namespaces without the label.
+func (a *analysis) defaultAccessFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar((*string)(&a.c.DefaultAccess), "default-access", "",
+		"value of the chart's mesh.defaultAccess: allow, audit or deny (default: the cluster's value, or allow with files)")
+}
+
+func (a *analysis) checkDefaultAccess() error {
+	if d := a.c.DefaultAccess; d != "" && !d.IsValid() {
+		return fmt.Errorf("invalid --default-access %q: use allow, audit or deny", d)
+	}
+	return nil
 }
 
 // checkPrefix rejects an annotation prefix that IngressParameters cannot have.
@@ -257,7 +274,7 @@ func (a *analysis) pods(ctx context.Context, cluster *remote.Installation, docum
 	managed := func(d analyze.Document) bool {
 		return d.Key.Kind == object.Namespace && d.Object != nil && d.Object.GetLabels()[mesh.ManagedLabel] == "true"
 	}
-	if a.c.Mesh == analyze.MeshDisabled || !slices.ContainsFunc(documents, managed) {
+	if a.withoutPods || a.c.Mesh == analyze.MeshDisabled || !slices.ContainsFunc(documents, managed) {
 		return nil
 	}
 	err := cluster.VisitPods(ctx, metav1.NamespaceAll, func(p *corev1.Pod) {
@@ -284,7 +301,7 @@ func (a *analysis) readSettings(ctx context.Context, cluster *remote.Installatio
 	if a.c.Mesh = analyze.MeshDisabled; s.MeshEnabled {
 		a.c.Mesh = analyze.MeshEnabled
 	}
-	a.c.ExcludedRuntimeClasses = s.ExcludedRuntimeClasses
+	a.settings, a.c.ExcludedRuntimeClasses, a.c.DefaultAccess = s, s.ExcludedRuntimeClasses, cmp.Or(a.c.DefaultAccess, s.MeshAccess)
 	limits := analyze.DefaultLimits() // they apply to absent flags; the controller does not start with malformed ones
 	limits.SharedOnly = s.SharedOnly
 	if memory, err := resource.ParseQuantity(s.SharedMemory); err == nil {
@@ -315,7 +332,7 @@ func (a *analysis) check() error {
 		}
 	}
 	a.c.ControllerName, a.c.Now = controllerName, time.Now()
-	return a.checkPrefix()
+	return errors.Join(a.checkPrefix(), a.checkDefaultAccess())
 }
 
 // report analyzes documents and prints the findings.

@@ -58,7 +58,9 @@ Columns for workloads:
   MTLS       strict: the pod accepts only mutual TLS; permissive: it also accepts plaintext;
              none: it is not meshed
   REASON     why the pod is not meshed, or a problem of a meshed pod; the fix follows the table
-  POLICIES   the AccessPolicies that select the pod; shown if any pod has one
+  POLICIES   the AccessPolicies that select the pod, and a default of audit or deny if it
+             applies; "(audit)" marks audit mode; shown if any pod has one
+  EGRESS     the same for EgressPolicies
 
 Reasons for workloads, besides those of the pod condition aether.io/Meshed:
 
@@ -76,7 +78,7 @@ A second table lists the TCP ports of the Services that select meshed pods:
   unknown      Unknown
 
 Workloads are read from the Kubernetes API, and need permission to list pods. Without permission
-to read the namespace, its AccessPolicies or the pods of the release namespace, some values are
+to read the namespace, its policies or the pods of the release namespace, some values are
 unknown. Ports need permission to list services. Their routes and telemetry settings come from
 the controller, which needs permission to create pods/portforward in the release namespace.`
 

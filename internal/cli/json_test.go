@@ -76,6 +76,7 @@ func outputs() map[string]any {
 		"get-workloads": []workload{{
 			Namespace: "shop", Name: "web-1", Node: "node", ServiceAccount: "web", Meshed: true, Identity: "spiffe://cluster.local/ns/shop/sa/web",
 			MTLS: "strict", Reason: reasonNoAgent, Message: "m",
+			Policies: []string{"a"}, AuditedPolicies: []string{"a"}, EgressPolicies: []string{"e"}, AuditedEgressPolicies: []string{"e"}, DefaultAccess: "deny",
 			Ports: []workloadPort{{Service: "web", Port: 80, CarriedAs: "TCP", Reason: "OnDemand", Message: "m"}},
 		}},
 		"get-resources": []inspect.Resource{{Scope: "shared", Type: "Cluster", Name: "default/shop/80", Hash: "0e", Bytes: 3, Origin: []string{"Service/default/shop"}}},
@@ -119,6 +120,13 @@ func outputs() map[string]any {
 			},
 			Candidates: []trace.Candidate{{Object: "HTTPRoute/shop/old", Listener: "l", Path: "spec.rules[1].matches[0]", Reason: trace.NoMatch, Field: "path", Message: "m"}},
 			Notes:      []string{"n"},
+			Caller:     &trace.Caller{Object: "Pod/web/front", Identity: "spiffe://cluster.local/ns/web/sa/front"}, Service: "Service/shop/cart", Verdict: trace.Audited,
+			Access: []trace.Decision{{
+				Backend: "shop/cart:80", Egress: true, Pods: []string{"Pod/shop/cart-0"}, Port: 8080, Method: "GET", Path: "/x",
+				Ruling:     trace.Ruling{Verdict: trace.Audited, Reason: trace.ByRule, Policy: "AccessPolicy/shop/a", Rule: "spec.rules[0]", File: "a.yaml", Line: 7, Message: "m"},
+				Audit:      &trace.Ruling{Verdict: trace.Denied, Reason: trace.NoRule, Message: "m"},
+				Candidates: []trace.Candidate{{Object: "AccessPolicy/shop/b", Path: "spec.rules[1]", Reason: trace.NoMatch, Field: "caller", Message: "m", File: "a.yaml", Line: 9}},
+			}},
 		},
 		"standalone-state": health.State{State: health.Degraded, Reason: health.Disconnected, Since: at, Version: "0b", Checks: []fleet.Check{}},
 		"status":           []inspect.StatusDocument{{Kind: "Gateway", Namespace: "default", Name: "web", Generation: 2, Status: json.RawMessage(`{"conditions":[]}`)}},

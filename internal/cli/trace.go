@@ -5,10 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
@@ -24,6 +29,8 @@ type tracing struct {
 	input   trace.Input
 	client  string
 	gateway string
+	from    string
+	failOn  string
 	verbose bool
 	output  string
 }
@@ -32,7 +39,7 @@ func traceCommand() *cobra.Command {
 	var t tracing
 	cmd := &cobra.Command{
 		Use:   "trace URL [FILE|DIR|-...]",
-		Short: "Show where a request would go, and why",
+		Short: "Show where a request would go, and which rule allows or denies it",
 		Long: `Show the Gateway, listener, rule, filters, policies and backends that a request would get, and
 why the other listeners, routes and Ingresses would not. The command sends no request. It runs the
 controller's routing logic on the objects in the given files, or in a cluster if there are no
@@ -42,11 +49,20 @@ The URL's scheme (http, https, tls, tcp or udp) and port select the listeners. A
 Host header replaces the URL's host, but not the TLS server name. For a gRPC call, use the path
 /SERVICE/METHOD.
 
-Exit status: 0 if the request was traced, whatever its outcome, otherwise 2.`,
+With --from, a pod or ServiceAccount sends the request through the mesh. The URL's host is then a
+Service, a cluster IP, a pod IP or a host outside the cluster. The trace names the rule of an
+AccessPolicy or EgressPolicy that allows or denies the call, and shows the effect of audit mode.
+It does the same for a Gateway whose backends are in the mesh.
+
+Exit status: 0 if the request was traced, whatever its outcome, otherwise 2. With --fail-on, it
+is 1 for a call that the mesh denies or whose verdict is unknown. "--fail-on audited" also
+includes a call that passes only because of audit mode.`,
 		Example: `  aetherctl trace https://shop.example.com/cart
   aetherctl trace http://shop.example.com/api deploy/ -X POST -H 'X-Canary: true'
   aetherctl trace https://api.example.com/shop.Cart/Add --gateway edge/web -o json
-  aetherctl trace tcp://db.example.com:5432`,
+  aetherctl trace tcp://db.example.com:5432
+  aetherctl trace http://cart.shop/items/7 -X DELETE --from serviceaccount/web/front
+  aetherctl trace https://api.example.com --from pod/shop/cart-0 --fail-on denied`,
 		Annotations: map[string]string{errorStatusAnnotation: "2"},
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -65,6 +81,8 @@ Exit status: 0 if the request was traced, whatever its outcome, otherwise 2.`,
 	s.Uint16Var(&t.input.Port, "port", 0, "port of the listener, if a load balancer or port-forward changes it (default: the URL's port)")
 	s.StringVar(&t.client, "client-address", trace.DefaultClient, "IP address that the connection comes from")
 	s.StringVar(&t.gateway, "gateway", "", "Gateway that receives the request, as NAME or NAMESPACE/NAME (default: the only one that fits)")
+	s.StringVar(&t.from, "from", "", "caller in the mesh, as pod/NAMESPACE/NAME or serviceaccount/NAMESPACE/NAME (default: a client of a Gateway)")
+	s.StringVar(&t.failOn, "fail-on", "never", "verdict that causes exit status 1: denied, audited or never")
 	s.BoolVarP(&t.verbose, "verbose", "v", false, "list all candidates, not only the closest")
 	s.StringVar(&t.source.at.kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
 	s.StringVar(&t.source.at.context, "context", "", "without files: kubeconfig context to use (default: the current context)")
@@ -72,6 +90,7 @@ Exit status: 0 if the request was traced, whatever its outcome, otherwise 2.`,
 	s.BoolVar(&t.source.c.Complete, "complete", false, "with files: do not assume that missing Services and Secrets exist")
 	s.BoolVar(&t.source.c.Standalone, "standalone", false, "with files: apply the rules of \"aetherctl standalone\", where Service selectors match nothing")
 	t.source.prefixFlag(cmd)
+	t.source.defaultAccessFlag(cmd)
 	outputFlag(cmd, &t.output, ", with all candidates")
 	return cmd
 }
@@ -84,20 +103,73 @@ func (t *tracing) run(cmd *cobra.Command, files []string) error {
 	if err != nil {
 		return err
 	}
+	var from object.Key
+	if cmd.Flags().Changed("from") {
+		if from, err = trace.ParseCaller(t.from); err != nil {
+			return fmt.Errorf("invalid --from %q: %w", t.from, err)
+		}
+	}
 	translation, err := t.load(cmd.Context(), files, cmd.InOrStdin(), cmd.ErrOrStderr())
 	if err != nil {
 		return err
 	}
-	result, err := trace.Run(translation, t.gateway, request)
+	installation, err := t.installation(cmd.Context())
+	if err != nil {
+		return err
+	}
+	var result *trace.Result
+	if t.from != "" {
+		result, err = trace.RunFrom(translation, installation, from, request)
+	} else {
+		result, err = trace.Run(translation, installation, t.gateway, request)
+	}
 	switch {
 	case errors.Is(err, trace.ErrAmbiguous):
 		return fmt.Errorf("%w; choose one with --gateway NAMESPACE/NAME", err)
 	case err != nil:
 		return err
 	case t.output == "json":
-		return printJSON(cmd.OutOrStdout(), result)
+		err = printJSON(cmd.OutOrStdout(), result)
+	default:
+		err = printer.Trace(cmd.OutOrStdout(), result, t.verbose)
 	}
-	return printer.Trace(cmd.OutOrStdout(), result, t.verbose)
+	if least, fails := failingVerdicts()[t.failOn]; err == nil && fails && result.Verdict.AtLeast(least) {
+		return checkError{fmt.Errorf("the verdict is %s, which fails --fail-on %s", result.Verdict, t.failOn)}
+	}
+	return err
+}
+
+// failingVerdicts returns the least severe failing verdict for each value of --fail-on.
+func failingVerdicts() map[string]trace.Verdict {
+	return map[string]trace.Verdict{"audited": trace.Audited, "denied": trace.Unknown} // an unknown call may be denied
+}
+
+// installation describes the mesh of the cluster that load has read.
+func (t *tracing) installation(ctx context.Context) (trace.Installation, error) {
+	if !t.source.c.Live {
+		return trace.Installation{}, nil
+	}
+	cluster, err := t.source.at.installation()
+	s := t.source.settings
+	return trace.Installation{
+		TrustDomain: s.TrustDomain, MeshDomain: s.MeshDomain, Watched: s.Watched,
+		ListPods: func(q analyze.PodQuery) ([]corev1.Pod, error) { return queryPods(ctx, cluster, q) },
+	}, err
+}
+
+// queryPods lets the API server filter the pods.
+func queryPods(ctx context.Context, cluster *remote.Installation, q analyze.PodQuery) ([]corev1.Pod, error) {
+	pods := remote.Collection{Resource: corev1.SchemeGroupVersion.WithResource("pods"), Namespace: q.Namespace}
+	if q.Name != "" {
+		pod, err := remote.Get[corev1.Pod](ctx, cluster, pods, q.Name)
+		if err != nil || pod == nil {
+			return nil, err
+		}
+		return []corev1.Pod{*pod}, nil
+	}
+	by := fields.Set{"spec.serviceAccountName": q.ServiceAccount, "status.podIP": q.IP}
+	maps.DeleteFunc(by, func(_, value string) bool { return value == "" })
+	return remote.Select[corev1.Pod](ctx, cluster, pods, remote.Selector{Labels: labels.Set(q.Labels).String(), Fields: by.String()})
 }
 
 func (t *tracing) check(cmd *cobra.Command, files []string) error {
@@ -107,6 +179,10 @@ func (t *tracing) check(cmd *cobra.Command, files []string) error {
 		return errors.New("--kubeconfig and --context select a cluster and cannot be combined with file arguments")
 	case len(files) == 0 && (changed("complete") || changed("standalone")):
 		return errors.New("--complete and --standalone apply only to files; add files or directories after the URL")
+	case changed("from") && slices.ContainsFunc([]string{"gateway", "port", "client-address", "standalone"}, changed):
+		return errors.New("--from traces a call in the mesh, and cannot be combined with --gateway, --port, --client-address or --standalone")
+	case t.failOn != "never" && failingVerdicts()[t.failOn] == "":
+		return fmt.Errorf("invalid --fail-on %q: use denied, audited or never", t.failOn)
 	case changed("port") && t.input.Port == 0:
 		return errors.New("invalid --port 0: use a number from 1 to 65535")
 	}
@@ -114,7 +190,7 @@ func (t *tracing) check(cmd *cobra.Command, files []string) error {
 	if t.input.Client, err = netip.ParseAddr(t.client); err != nil {
 		return fmt.Errorf("invalid --client-address %q: use an IP address", t.client)
 	}
-	return errors.Join(t.source.checkPrefix(), checkOutput(t.output))
+	return errors.Join(t.source.checkPrefix(), t.source.checkDefaultAccess(), checkOutput(t.output))
 }
 
 // load translates the objects in the files, or in the cluster if there are no files.
@@ -122,6 +198,7 @@ func (t *tracing) load(ctx context.Context, files []string, stdin io.Reader, std
 	a := &t.source
 	a.c.ControllerName, a.c.Now = controllerName, time.Now()
 	a.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
+	a.withoutPods = true
 	reader, err := loader.New(stdin)
 	if err != nil {
 		return nil, err
@@ -137,7 +214,7 @@ func (t *tracing) load(ctx context.Context, files []string, stdin io.Reader, std
 	}
 	a.c.Assumed.Disabled = a.c.Live && !a.withoutAether                                    // the trace shows what the installation serves
 	for _, kind := range []object.Kind{object.Gateway, object.HTTPRoute, object.Service} { // Services map the ports of Gateways
-		if why, unlisted := a.c.Unlisted[kind]; unlisted {
+		if why, unlisted := a.c.Unlisted[kind]; unlisted && (t.from == "" || kind == object.Service) {
 			return nil, fmt.Errorf("list the kind %s: %s", kind, why)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/analyze"
 )
 
 // workloadPort is a TCP port of a Service that selects a meshed pod.
@@ -72,7 +73,7 @@ func (v meshView) ports(p *corev1.Pod) (out []workloadPort) {
 		}
 		for n := range s.Spec.Ports {
 			if port := &s.Spec.Ports[n]; mesh.IsTCP(port) {
-				described, target := v.describePort(s, port), targetPort(p, port)
+				described, target := v.describePort(s, port), analyze.TargetPort(p, port)
 				if out, targets = append(out, described), append(targets, target); described.CarriedAs == "HTTP" && mesh.DeclaresHTTP(port) {
 					parsedBy[target] = cmp.Or(parsedBy[target], s.Name)
 				}
@@ -82,25 +83,18 @@ func (v meshView) ports(p *corev1.Pod) (out []workloadPort) {
 			}
 		}
 	}
+	access, _ := v.access(p)
+	ruled := (&mesh.Access{Rules: access.Rules, Audit: access.Audit}).RequestPorts()
 	for n, target := range targets {
-		if by := parsedBy[target]; by != "" && target != 0 && !opaque[target] && out[n].CarriedAs == "TCP" {
+		switch by := parsedBy[target]; {
+		case out[n].CarriedAs == "HTTP":
+		case slices.Contains(ruled, uint32(target)):
+			out[n].Message = "the server's node still parses HTTP, because an AccessPolicy has http or grpc for the target port; " + out[n].Message
+		case by != "" && target != 0 && !opaque[target] && out[n].CarriedAs == "TCP":
 			out[n].Message = "the server's node still parses HTTP, because Service " + by + " has the same target port; " + out[n].Message
 		}
 	}
 	return out
-}
-
-// targetPort returns the pod's port for a Service port, or 0 if the pod has no port of that name.
-func targetPort(p *corev1.Pod, port *corev1.ServicePort) int32 {
-	if port.TargetPort.StrVal == "" {
-		return cmp.Or(port.TargetPort.IntVal, port.Port)
-	}
-	for _, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
-		if n := slices.IndexFunc(c.Ports, func(own corev1.ContainerPort) bool { return own.Name == port.TargetPort.StrVal }); n >= 0 {
-			return c.Ports[n].ContainerPort
-		}
-	}
-	return 0
 }
 
 // describePort decides as the agents do. It takes each unknown fact to favor TCP, so a result of HTTP is certain.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,7 +14,6 @@ import (
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/internal/routing/podpolicy"
 )
 
 // workload is a pod's membership in the mesh.
@@ -28,22 +26,26 @@ type workload struct {
 	Identity       string `json:"identity,omitempty"` // set if the pod is meshed and the trust domain is known
 	MTLS           string `json:"mtls"`               // strict, permissive, none or unknown
 	// Policies names the AccessPolicies that select the pod. They protect it only if it is meshed.
-	Policies []string       `json:"policies,omitempty"`
-	Reason   string         `json:"reason,omitempty"` // why the pod is not meshed, or a problem of a meshed pod
-	Message  string         `json:"message,omitempty"`
-	Ports    []workloadPort `json:"ports,omitempty"` // set if the pod is meshed and is not leaving
+	Policies              []string           `json:"policies,omitempty"`
+	AuditedPolicies       []string           `json:"auditedPolicies,omitempty"` // those of Policies that are in audit mode
+	EgressPolicies        []string           `json:"egressPolicies,omitempty"`
+	AuditedEgressPolicies []string           `json:"auditedEgressPolicies,omitempty"`
+	DefaultAccess         mesh.DefaultAccess `json:"defaultAccess,omitempty"` // audit or deny, if that default applies to the meshed pod
+	Reason                string             `json:"reason,omitempty"`        // why the pod is not meshed, or a problem of a meshed pod
+	Message               string             `json:"message,omitempty"`
+	Ports                 []workloadPort     `json:"ports,omitempty"` // set if the pod is meshed and is not leaving
 }
 
 // meshView holds the facts that explain a pod's membership. The user may lack permission to read them.
 type meshView struct {
-	policy      mesh.Policy
-	settings    *remote.Settings             // nil if unknown
-	readyAgents map[string]bool              // by node; nil if unknown
-	labels      map[string]map[string]string // by namespace; a namespace is absent if unknown
-	removing    bool
-	policies    map[string][]podpolicy.Policy // by namespace, sorted by name
-	services    map[string][]*corev1.Service  // those with a selector, by namespace, sorted by name
-	live        *meshLive                     // nil if unknown
+	policy           mesh.Policy
+	settings         *remote.Settings             // nil if unknown
+	readyAgents      map[string]bool              // by node; nil if unknown
+	labels           map[string]map[string]string // by namespace; a namespace is absent if unknown
+	removing         bool
+	policies, egress podPolicies                  // the AccessPolicies and the EgressPolicies
+	services         map[string][]*corev1.Service // those with a selector, by namespace, sorted by name
+	live             *meshLive                    // nil if unknown
 }
 
 // listWorkloads lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
@@ -54,21 +56,15 @@ func listWorkloads(ctx context.Context, i *instance, namespace string, stderr io
 	if err != nil {
 		return nil, err
 	}
-	policies, err := cluster.AccessPolicies(ctx, namespace)
-	if why, is := errors.AsType[*remote.NotListedError](err); is && !why.NotInstalled {
-		warnings = append(warnings, "AccessPolicies are unknown, so a permissive pod may be strict: you need permission to list accesspolicies.config.aether.io")
-	} else if err != nil && !is {
+	unknown, err := v.readPolicies(ctx, cluster, namespace)
+	if err != nil {
 		return nil, err
-	}
-	v.policies = map[string][]podpolicy.Policy{}
-	for _, p := range policies {
-		v.policies[p.Namespace] = append(v.policies[p.Namespace], podpolicy.Compile(p, "", "")) // only the selector is used
 	}
 	unlisted, err := v.readServices(ctx, cluster, namespace)
 	if err != nil {
 		return nil, err
 	}
-	warnings = slices.Concat(warnings, unlisted, v.readController(ctx, i))
+	warnings = slices.Concat(warnings, unknown, unlisted, v.readController(ctx, i))
 	out := []workload{}
 	if err := cluster.VisitPods(ctx, namespace, func(p *corev1.Pod) { out = append(out, v.describe(p)) }); err != nil {
 		return nil, err
@@ -121,10 +117,9 @@ func (v meshView) describe(p *corev1.Pod) workload {
 		Namespace: p.Namespace, Name: p.Name, Node: p.Spec.NodeName, ServiceAccount: cmp.Or(p.Spec.ServiceAccountName, "default"),
 		Meshed: mesh.IsEnrolled(p) && !mesh.IsUnconfirmed(p), MTLS: "none",
 	}
-	for _, policy := range v.policies[p.Namespace] {
-		if policy.Selects(p.Labels) && !mesh.IsFinished(p) {
-			w.Policies = append(w.Policies, policy.Name)
-		}
+	if !mesh.IsFinished(p) {
+		w.Policies, w.AuditedPolicies = policyNames(v.policies.selecting(p))
+		w.EgressPolicies, w.AuditedEgressPolicies = policyNames(v.egress.selecting(p))
 	}
 	if !mesh.IsEnrolled(p) {
 		w.Reason, w.Message = v.whyNotMeshed(p)
@@ -134,18 +129,24 @@ func (v meshView) describe(p *corev1.Pod) workload {
 		w.Identity = mesh.Identity(v.settings.TrustDomain, p)
 	}
 	why, _ := v.exclusion(p)
+	access, defaultKnown := v.access(p)
 	if why == "" {
 		w.Ports = v.ports(p)
+		if access.ByDefault != mesh.DefaultAllow {
+			w.DefaultAccess = access.ByDefault
+		}
 	}
 	switch labels, known := v.labels[p.Namespace]; {
 	case mesh.IsUnconfirmed(p):
 		w.MTLS = "unknown"
-	case len(w.Policies) > 0 && why == "":
+	case access.Rules != nil && why == "":
 		w.MTLS = mesh.MTLSStrict
 	case !known:
 		w.MTLS = "unknown"
 	case mesh.IsStrict(labels) && why == "": // a pod that leaves accepts plaintext first
 		w.MTLS = mesh.MTLSStrict
+	case !defaultKnown && access.ByDefault != "" && why == "":
+		w.MTLS = "unknown"
 	default:
 		w.MTLS = mesh.MTLSPermissive
 	}
@@ -238,9 +239,11 @@ func workloadTable(w io.Writer, list []workload, namespace string) {
 	if namespace == "" {
 		first = 0
 	}
-	columns := []string{"NAMESPACE", "POD", "NODE", "IDENTITY", "MTLS", "REASON", "POLICIES"}
-	if !slices.ContainsFunc(list, func(p workload) bool { return len(p.Policies) > 0 }) {
-		columns = columns[:len(columns)-1]
+	columns := []string{"NAMESPACE", "POD", "NODE", "IDENTITY", "MTLS", "REASON", "POLICIES", "EGRESS"}
+	if !slices.ContainsFunc(list, func(p workload) bool { return p.egressCell() != "" }) {
+		if columns = columns[:len(columns)-1]; !slices.ContainsFunc(list, func(p workload) bool { return p.accessCell() != "" }) {
+			columns = columns[:len(columns)-1]
+		}
 	}
 	row(w, columns[first:]...)
 	var reasons []string
@@ -248,11 +251,7 @@ func workloadTable(w io.Writer, list []workload, namespace string) {
 		if p.Meshed && p.Identity == "" {
 			p.Identity = "spiffe://?/ns/" + p.Namespace + "/sa/" + p.ServiceAccount
 		}
-		policies := strings.Join(p.Policies, ",")
-		if policies != "" && !p.Meshed {
-			policies += " (not enforced)"
-		}
-		row(w, []string{p.Namespace, p.Name, p.Node, p.Identity, p.MTLS, printer.OneLine(p.Reason), policies}[first:len(columns)]...)
+		row(w, []string{p.Namespace, p.Name, p.Node, p.Identity, p.MTLS, printer.OneLine(p.Reason), p.accessCell(), p.egressCell()}[first:len(columns)]...)
 		if p.Reason != "" {
 			reasons = append(reasons, p.Reason+": "+p.Message)
 		}

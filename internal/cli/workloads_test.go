@@ -14,7 +14,6 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/internal/routing/accesspolicy"
 )
 
 func TestWorkloadReasons(t *testing.T) {
@@ -27,11 +26,8 @@ func TestWorkloadReasons(t *testing.T) {
 		change   func(view, pod)
 		want     string // the mode, the reason and the start of the message
 	}{
-		"permissive": {true, func(view, pod) {}, "permissive : "},
-		"strict":     {true, func(v view, _ pod) { v.labels["shop"][mesh.MTLSLabel] = "strict" }, "strict : "},
-		"selected by a policy": {true, func(v view, _ pod) {
-			v.policies = map[string][]accesspolicy.Policy{"shop": {accesspolicy.Compile(&configv1.AccessPolicy{}, "td")}}
-		}, "strict : "},
+		"permissive":           {true, func(view, pod) {}, "permissive : "},
+		"strict":               {true, func(v view, _ pod) { v.labels["shop"][mesh.MTLSLabel] = "strict" }, "strict : "},
 		"enrolled, no agent":   {true, func(v view, _ pod) { v.readyAgents["n"] = false }, "permissive NoReadyAgent: the pod's mesh connections may fail, because node n"},
 		"enrolled, disabled":   {true, func(v view, _ pod) { v.settings.MeshEnabled = false }, "permissive NotRemoved"},
 		"leaving lifts strict": {true, func(v view, _ pod) { v.labels["shop"] = map[string]string{mesh.MTLSLabel: "strict"} }, "permissive Leaving"},

@@ -22,16 +22,19 @@ func Trace(w io.Writer, r *trace.Result, all bool) error {
 		}
 	}
 	row("Request", strings.TrimSpace(r.Request.Method+" "+r.Request.URL))
-	row("Gateway", strings.TrimPrefix(r.Gateway, "Gateway/"))
+	if r.Gateway != "" {
+		row("Gateway", strings.TrimPrefix(r.Gateway, "Gateway/"))
+	} else {
+		row("Caller", caller(r.Caller))
+	}
+	if r.Service != "" {
+		row("Service", strings.TrimPrefix(r.Service, "Service/"))
+	}
 	if l := r.Listener; l != nil {
 		row("Listener", l.Name+details(fmt.Sprint(l.Protocol, " ", r.Request.Port), l.Hostname, unless(l.Object, r.Gateway)))
 	}
 	if rule := r.Rule; rule != nil {
-		at := ""
-		if rule.Line > 0 {
-			at = fmt.Sprintf("%s:%d", rule.File, rule.Line)
-		}
-		row("Route", rule.Route+details(rule.Hostname, at))
+		row("Route", rule.Route+details(rule.Hostname, position(rule.File, rule.Line)))
 		row("Rule", join(": ", strings.TrimPrefix(rule.Path, "spec.")+details(rule.Name), rule.Match))
 	}
 	row("Filters", each(r.Filters, func(f trace.Filter) string { return f.Type + details(f.Backend) + ": " + f.Detail })...)
@@ -42,6 +45,12 @@ func Trace(w io.Writer, r *trace.Result, all bool) error {
 		return join(": ", join(" on ", p.Object, p.Target)+details(p.Section), p.Detail)
 	})...)
 	row("Result", result(r)...)
+	if r.Gateway != "" && r.Caller != nil {
+		row("Caller", caller(r.Caller))
+	}
+	for _, d := range r.Access {
+		row("Access", decision(d, all)...)
+	}
 	row("Notes", r.Notes...)
 	candidates(&b, r, all)
 	_, err := io.WriteString(w, b.String())
@@ -98,16 +107,28 @@ func candidates(b *strings.Builder, r *trace.Result, all bool) {
 	if len(r.Candidates) > 0 {
 		b.WriteString("\nNot selected:\n")
 	}
-	reasons := map[trace.Reason]string{
-		trace.LowerPrecedence: "lower precedence", trace.Rejected: "rejected", trace.NotAttached: "not attached", trace.NoMatch: "no match",
-	}
 	for _, c := range shown {
-		name := join(" ", join(" listener ", c.Object, c.Listener), strings.TrimPrefix(c.Path, "spec."))
-		fmt.Fprintf(b, "  %s\n    %s: %s\n", OneLine(name), join(" on ", reasons[c.Reason], c.Field), OneLine(c.Message))
+		name, why := candidate(c)
+		fmt.Fprintf(b, "  %s\n    %s\n", OneLine(name), OneLine(why))
 	}
 	if hidden := len(r.Candidates) - len(shown); hidden > 0 {
 		fmt.Fprintf(b, "  %s not shown; add --verbose\n", Plural(hidden, "candidate"))
 	}
+}
+
+func candidate(c trace.Candidate) (name, why string) {
+	reasons := map[trace.Reason]string{
+		trace.LowerPrecedence: "lower precedence", trace.Rejected: "rejected", trace.NotAttached: "not attached", trace.NoMatch: "no match",
+	}
+	name = join(" ", join(" listener ", c.Object, c.Listener), strings.TrimPrefix(c.Path, "spec.")) + details(position(c.File, c.Line))
+	return name, join(" on ", reasons[c.Reason], c.Field) + ": " + c.Message
+}
+
+func position(file string, line int) string {
+	if line == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d", file, line)
 }
 
 // join joins the parts that are not empty.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -42,6 +43,8 @@ type Config struct {
 	Mesh MeshState
 	// ExcludedRuntimeClasses names the RuntimeClasses whose pods stay outside the mesh. Only a cluster shows them.
 	ExcludedRuntimeClasses []string
+	// DefaultAccess is the Helm value mesh.defaultAccess. Empty means unknown.
+	DefaultAccess mesh.DefaultAccess
 	// Limits holds the installation's restrictions. Nil means the defaults.
 	Limits *Limits
 	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these
@@ -85,6 +88,8 @@ type Document struct {
 	Problems []LoadProblem    // problems found while loading
 	Foreign  *foreign.Object  // set for an unsupported kind that targets other objects
 	Pods     *Pods            // set for a Pod or a pod template that has a reserved port
+	Workload *Workload        // set for a Pod or a pod template in a file
+	StandIn  object.Object    // set for an invalid policy that selects pods; the controller applies it instead
 	Skipped  bool             // the document stands for a file that holds no manifest
 }
 
@@ -135,6 +140,10 @@ type Translation struct {
 	Objects   map[object.Key]object.Object // the valid input objects and the stubs
 	Stubs     map[object.Key]bool
 	Documents map[object.Key]*Document // the first document for each key, even if it is invalid
+	Workloads []Workload               // the Pods and pod templates in files
+	Config    Config                   // with the state of the mesh that the input implies
+
+	analysis *analysis
 }
 
 // Translate is like [Run], but also returns the routing graph and its input.
@@ -155,7 +164,10 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lint()
 	a.lintTargets()
 	a.lintContainerPorts(documents)
-	return &Translation{Findings: a.sorted(), Verdicts: a.verdicts(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents}, nil
+	return &Translation{
+		Findings: a.sorted(), Verdicts: a.verdicts(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents,
+		Workloads: a.workloads, Config: a.c, analysis: a,
+	}, nil
 }
 
 // analysis holds the state of one call to Run.
@@ -167,6 +179,7 @@ type analysis struct {
 	objects   map[object.Key]object.Object // valid input objects and stubs
 	stubs     map[object.Key]bool
 	foreign   []*Document // documents of unsupported kinds that have targets
+	workloads []Workload
 	refs      []reference // references from the input objects
 	routes    map[object.Key]routeInfo
 	graph     *routing.Graph
@@ -211,6 +224,9 @@ type scopedName struct {
 func (a *analysis) addProblems(d *Document) {
 	for _, w := range d.Problems {
 		id, severity := d.classify(w)
+		if a.c.Live && d.StandIn != nil && w.Rejected { // with files, the API server will reject the object
+			w.Message += "; " + invalidEffect(d.Key.Kind, compilePodPolicy(d, standInDomain))
+		}
 		a.add(d, Finding{Code: id, Severity: severity, Path: w.Path, Message: w.Message})
 	}
 }
@@ -222,6 +238,9 @@ func (a *analysis) addDocument(d *Document) {
 		return
 	}
 	a.addProblems(d)
+	if d.Workload != nil {
+		a.workloads = append(a.workloads, *d.Workload)
+	}
 	if d.Key == (object.Key{}) {
 		return
 	}
@@ -239,7 +258,7 @@ func (a *analysis) addDocument(d *Document) {
 
 // classify returns the code and severity for a load problem.
 func (d *Document) classify(w LoadProblem) (code.ID, code.Severity) {
-	mesh := d.Key.Kind == object.MeshConfig
+	meshConfig := d.Key.Kind == object.MeshConfig
 	switch {
 	case w.Ignored:
 		return code.IgnoredKind, code.Info
@@ -249,15 +268,15 @@ func (d *Document) classify(w LoadProblem) (code.ID, code.Severity) {
 		return code.EmptyField, code.Error
 	case w.Pasted:
 		return code.Pasted, code.Warning
-	case mesh && w.Unknown:
+	case meshConfig && w.Unknown:
 		return code.MeshUnknown, code.Error
 	case w.Unknown:
 		return code.Unknown, code.Error
 	case !w.Rejected:
 		return code.Dropped, code.Warning
-	case mesh && d.Key.Name != meshConfigName:
+	case meshConfig && d.Key.Name != meshConfigName:
 		return code.MeshName, code.Error
-	case mesh:
+	case meshConfig:
 		return code.MeshInvalid, code.Error
 	}
 	return code.SchemaViolation, code.Error

@@ -30,12 +30,15 @@ func (a *analysis) lint() {
 			a.lintGrant(k, o)
 		case *corev1.Namespace:
 			a.lintNamespace(k, o)
+			a.lintDefaultAccess(k, o)
 			a.lintHTTPLabel(k, o.Labels)
 		case *corev1.Service:
 			a.lintHTTPLabel(k, o.Labels)
 			a.lintTargetPorts(k, o)
 		case *configv1.AccessPolicy:
 			a.lintAccessPolicy(k, o)
+		case *configv1.EgressPolicy:
+			a.lintPodPolicy(k, "reach every destination")
 		case *trafficv1.TrafficPolicy:
 			a.lintTrafficSettings(k, &o.Spec)
 		}
@@ -51,6 +54,7 @@ func (a *analysis) lint() {
 			a.lintMeshConfig(k)
 		}
 	}
+	a.lintGatewayCallers()
 	a.lintCertificates()
 	a.lintRetryCodes()
 	a.shadows()

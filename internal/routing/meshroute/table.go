@@ -2,6 +2,7 @@ package meshroute
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -49,6 +50,17 @@ func NewTables(s *incremental.Graph, services *Services, put func(*incremental.N
 // Resources returns the names of the resources that an agent needs to serve the routes of a port.
 func (t *Tables) Resources(c *incremental.Node, k key.Service) []resource.Name {
 	return t.table.Get(c, k)
+}
+
+// Lookup returns the routes of a port that apply to the callers in a namespace.
+func (t *Tables) Lookup(c *incremental.Node, k key.Service, namespace string) map[object.Key]Contribution {
+	for _, callers := range []string{namespace, ""} {
+		routes := maps.Clone(t.Routes.All(c, k))
+		if maps.DeleteFunc(routes, func(route object.Key, _ Contribution) bool { return Callers(route, k.Service) != callers }); len(routes) > 0 {
+			return routes
+		}
+	}
+	return nil
 }
 
 // computeTable publishes the RoutedPort record of a port, and builds a route scope for each cluster IP. The

@@ -171,7 +171,7 @@ func (a *attempt) useRule(e *table.Entry, actions []simulate.Action) {
 	}
 	rules := a.rulesOf(e)
 	a.Filters = describeFilters(e.Route, rules.backendName)
-	if !isPreflight(actions[0]) { // policies do not apply to the preflight requests that the proxy answers
+	if a.listener != nil && !isPreflight(actions[0]) { // policies do not apply to Services, nor to the preflight requests that the proxy answers
 		a.addPolicies(rules)
 	}
 	a.Outcomes = nil

@@ -25,9 +25,7 @@ func (a *attempt) noteOrderByName(winner object.Key) {
 
 // locateRule adds the file and line of the selected rule, if it comes from a file.
 func (a *attempt) locateRule(k object.Key, path string) {
-	if d := a.in.Documents[k]; a.fromFile(k) && d.Line != nil {
-		a.Rule.File, a.Rule.Line = d.File, d.Line(path)
-	}
+	a.Rule.File, a.Rule.Line = a.locate(k, path)
 }
 
 // addInputNotes reports the gaps in the input that could change the result, and the policies of other
@@ -46,7 +44,7 @@ func (a *attempt) addInputNotes() {
 			a.note("%s", f.Message)
 		case f.Code == code.NoEffect && slices.ContainsFunc(a.used, func(k object.Key) bool { return slices.Contains(f.Affects, k.String()) }):
 			a.note("%s %s", f.Object, f.Message)
-		case f.Code == code.Unreadable, f.Code == code.Duplicate, f.Severity == code.Error && d != nil && d.Object == nil:
+		case f.Code == code.Unreadable, f.Code == code.Duplicate, f.Severity == code.Error && d != nil && d.Object == nil && d.StandIn == nil:
 			invalid = append(invalid, describeDocument(f))
 		}
 	}
@@ -54,6 +52,9 @@ func (a *attempt) addInputNotes() {
 		if a.in.Stubs[k] && (k.Kind != object.Gateway || !assumed) {
 			a.note("%s is not in the input and is assumed to exist", k)
 		}
+	}
+	if a.Caller != nil && a.Caller.Identity != "" && a.in.Config.Live && a.installation.TrustDomain == "" {
+		a.note("the installation's trust domain cannot be read, and is assumed to be %s", a.installation.trustDomain())
 	}
 	if len(invalid) > 0 {
 		a.note(`invalid documents are left out: %s; run "aetherctl analyze" for details`, report.Abbreviate(slices.Compact(invalid)))

@@ -28,7 +28,7 @@ type selectedRule struct {
 }
 
 func (a *attempt) rulesOf(e *table.Entry) selectedRule {
-	out := selectedRule{Entry: e}
+	out := selectedRule{Entry: e, backends: a.routed}
 	for _, b := range a.view.Bindings(e.Origin, a.gateway.Name) {
 		// The bindings differ only in their policies.
 		out.set, out.backends = b.Rules, append(out.backends, b.Backends...)
@@ -96,13 +96,28 @@ func isPreflight(action simulate.Action) bool {
 	return strings.HasSuffix(strings.TrimSuffix(action.Route, "-refused"), "/preflight")
 }
 
+// backendTLS is the detail of a BackendTLSPolicy.
+const backendTLS = "TLS to the backend"
+
+// useBackend records that an outcome forwards to a Service port, and returns the port's name.
+func (a *attempt) useBackend(s key.Service) string {
+	if a.backends == nil {
+		a.backends = map[string]key.Service{}
+	}
+	a.backends[backendName(s)], a.used = s, append(a.used, s.Service.Object(object.Service))
+	return backendName(s)
+}
+
 // backend returns the outcome of forwarding to a Service port, or the reason why that fails.
 func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
+	if a.Gateway == "" { // agents build the clusters of the mesh
+		return Outcome{Backend: a.useBackend(s)}, ""
+	}
 	of, service := a.view.Cluster(s), s.Service.Object(object.Service)
 	a.used = append(a.used, service)
 	if of.Cluster != nil {
 		for _, k := range of.Cluster.Origin {
-			if p := (Policy{Object: k.String(), Target: service.String(), Detail: "TLS to the backend"}); k.Kind == object.BackendTLSPolicy && !slices.Contains(a.Policies, p) {
+			if p := (Policy{Object: k.String(), Target: service.String(), Detail: backendTLS}); k.Kind == object.BackendTLSPolicy && !slices.Contains(a.Policies, p) {
 				a.Policies = append(a.Policies, p)
 			}
 		}
@@ -110,7 +125,7 @@ func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
 	if of.EmptyReason != "" {
 		return Outcome{}, fmt.Sprintf("backend %s has no endpoints: %s", backendName(s), of.EmptyReason)
 	}
-	o.Backend = backendName(s)
+	o.Backend = a.useBackend(s)
 	if s.Unverified {
 		a.note("backend %s is reached over TLS, without verifying its certificate", o.Backend)
 	}

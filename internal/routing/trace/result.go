@@ -3,12 +3,16 @@ package trace
 // Result is the path of a request. Objects are written as Kind/namespace/name.
 type Result struct {
 	Request    Summary     `json:"request"`
-	Gateway    string      `json:"gateway"`
+	Gateway    string      `json:"gateway"`            // empty for a call from a pod
+	Caller     *Caller     `json:"caller,omitempty"`   // nil for a Gateway whose backends are outside the mesh
+	Service    string      `json:"service,omitempty"`  // the Service that a pod calls
 	Listener   *Listener   `json:"listener,omitempty"` // nil if no listener receives the request
 	Rule       *Rule       `json:"rule,omitempty"`     // nil if no rule matches
 	Filters    []Filter    `json:"filters,omitempty"`
 	Policies   []Policy    `json:"policies,omitempty"`
-	Outcomes   []Outcome   `json:"outcomes"`             // at least one
+	Outcomes   []Outcome   `json:"outcomes"` // at least one
+	Access     []Decision  `json:"access,omitempty"`
+	Verdict    Verdict     `json:"verdict,omitempty"`    // the most severe one of Access
 	Candidates []Candidate `json:"candidates,omitempty"` // the closest first
 	Notes      []string    `json:"notes,omitempty"`
 }
@@ -98,9 +102,11 @@ type Candidate struct {
 	Reason   Reason `json:"reason"`
 	Field    string `json:"field,omitempty"` // for NoMatch, the field that the request fails
 	Message  string `json:"message"`
+	File     string `json:"file,omitempty"` // set for the rule of an AccessPolicy or EgressPolicy
+	Line     int    `json:"line,omitempty"`
 }
 
-// Values of Candidate.Field, named after the fields of the Gateway API.
+// Values of Candidate.Field, named after the fields of the Gateway API where it has them.
 const (
 	fieldPort        = "port"
 	fieldProtocol    = "protocol"
@@ -109,6 +115,8 @@ const (
 	fieldMethod      = "method"
 	fieldHeaders     = "headers"
 	fieldQueryParams = "queryParams"
+	fieldCaller      = "caller"
+	fieldAddress     = "address"
 )
 
 // Distant reports whether the candidate is meant for another port, protocol or host.

@@ -1,9 +1,9 @@
 // Package trace explains where a request goes: its Gateway, listener, rule, policies and backends, and why
-// the other candidates do not receive it.
+// the other candidates do not receive it. In the mesh, it also names the rule that allows or denies the call.
 //
 // The package decides neither attachment nor precedence. It reads the route tables that the routing graph
 // computed, encodes their matches as the controller does, and lets package simulate evaluate them. It
-// performs no I/O.
+// leaves the decisions of the mesh's policies to package mesh, and performs no I/O of its own.
 package trace
 
 import (
@@ -30,8 +30,8 @@ var ErrAmbiguous = errors.New("several Gateways could receive the request")
 
 // Run traces a request through the Gateway named "namespace/name" or "name". If gateway is empty, it selects
 // the Gateway with the URL's address, or else the only one that comes closest to serving the request.
-func Run(in *analyze.Translation, gateway string, r Request) (result *Result, err error) {
-	t := &tracer{in: in, request: r, kinds: routing.RouteKinds(), keys: slices.SortedFunc(maps.Keys(in.Objects), object.Key.Compare)}
+func Run(in *analyze.Translation, installation Installation, gateway string, r Request) (result *Result, err error) {
+	t := newTracer(in, installation, r)
 	in.Graph.Inspect(func(v routing.View) {
 		t.view = v
 		result, err = t.run(gateway)
@@ -39,13 +39,18 @@ func Run(in *analyze.Translation, gateway string, r Request) (result *Result, er
 	return result, err
 }
 
-// tracer holds the input of one call to Run.
+func newTracer(in *analyze.Translation, installation Installation, r Request) *tracer {
+	return &tracer{in: in, installation: installation, request: r, kinds: routing.RouteKinds(), keys: slices.SortedFunc(maps.Keys(in.Objects), object.Key.Compare)}
+}
+
+// tracer holds the input of one trace.
 type tracer struct {
-	in      *analyze.Translation
-	view    routing.View
-	kinds   route.Kinds
-	keys    []object.Key // sorted
-	request Request
+	in           *analyze.Translation
+	installation Installation
+	view         routing.View
+	kinds        route.Kinds
+	keys         []object.Key // sorted
+	request      Request
 }
 
 // stage is how far a request gets in a Gateway.
@@ -58,16 +63,18 @@ const (
 	routed
 )
 
-// attempt is the trace of a request through one Gateway.
+// attempt is the trace of a request through one Gateway, or from a pod.
 type attempt struct {
 	*tracer
 	Result
 	gateway   translate.GatewayView
 	listener  *translate.ListenerView // nil if none receives the request
 	stage     stage
-	forwarder object.Key       // the layer 4 route that receives the connection, if any
-	tried     map[matchID]bool // nil unless the request reached the routes of a listener
-	used      []object.Key     // the objects that the result depends on
+	forwarder object.Key             // the layer 4 route that receives the connection, if any
+	tried     map[matchID]bool       // nil unless the request reached the routes of a listener
+	used      []object.Key           // the objects that the result depends on
+	backends  map[string]key.Service // by Outcome.Backend
+	routed    []key.Service          // the backends of the routes of a Service
 
 	triedIngresses map[object.Key]bool
 	triedFields    map[ingressField]bool
@@ -101,6 +108,7 @@ func (t *tracer) run(name string) (*Result, error) {
 		return nil, fmt.Errorf("port %d of Gateway %s has no TCP listener; use the scheme of its listeners: %s", t.request.port, best.gateway.Name, best.ports())
 	}
 	best.addUnattached()
+	best.decideGateway()
 	for _, a := range others {
 		if a.isAssumed() {
 			continue

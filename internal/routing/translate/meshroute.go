@@ -17,17 +17,16 @@ func (tr *translator) addRoutes(c route.Config) {
 		tr.routes = route.New(s, c)
 		return
 	}
-	var tables *meshroute.Tables
 	c.Mesh = &route.Mesh{
 		Services: meshroute.NewServices(s, tr.entries, tr.clusters, tr.namespaces.Managed, tr.config.MeshMemory),
 		Memory:   tr.config.MeshMemory,
 		Serve: func(c *incremental.Node, port key.Service, k object.Key, rules meshroute.Contribution) {
-			tables.Routes.Put(c, port, k, rules)
+			tr.meshTables.Routes.Put(c, port, k, rules)
 		},
-		Resources: func(c *incremental.Node, port key.Service) []resource.Name { return tables.Resources(c, port) },
+		Resources: func(c *incremental.Node, port key.Service) []resource.Name { return tr.meshTables.Resources(c, port) },
 	}
 	tr.routes = route.New(s, c)
-	tables = meshroute.NewTables(s, c.Mesh.Services, tr.putOne)
+	tr.meshTables = meshroute.NewTables(s, c.Mesh.Services, tr.putOne)
 	tr.entries.Root(object.Service, incremental.NewCollection(s, func(node *incremental.Node, n key.Name) none {
 		// Elsewhere the mesh needs a Service only for routes, whose status has the message.
 		if tr.namespaces.Managed(node, n.Namespace) {

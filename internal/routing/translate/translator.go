@@ -38,6 +38,7 @@ import (
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/meshroute"
 	"aether.io/aether/internal/routing/policy"
 	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/route"
@@ -120,6 +121,7 @@ type translator struct {
 	routePolicies *routepolicy.Policies
 	ingresses     *ingress.Ingresses
 	routes        *route.Routes
+	meshTables    *meshroute.Tables // nil without the mesh
 	tables        *table.Tables
 	layers        *rtds.Layers
 	workloads     *workload.Records

@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/meshroute"
 	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/route"
 	"aether.io/aether/internal/routing/table"
@@ -24,6 +25,8 @@ type View interface { //nolint:interfacebloat // see Translator
 	Gateway(n key.Name) (GatewayView, bool)
 	// Lookup returns the matches that Envoy tries for an exact host.
 	Lookup(t key.Table, host string) table.Lookup
+	// ServiceRoutes returns the routes of a Service port that apply to the meshed callers in a namespace.
+	ServiceRoutes(port key.Service, namespace string) map[object.Key]meshroute.Contribution
 	// Forward returns the route for a TLS server name, which is empty for TCP and UDP.
 	Forward(t key.Table, serverName string) (Forward, bool)
 	// Clients returns the client certificate validation for a TLS server name.
@@ -91,6 +94,13 @@ func (v view) Gateway(n key.Name) (GatewayView, bool) {
 }
 
 func (v view) Lookup(t key.Table, host string) table.Lookup { return v.tr.tables.Lookup(v.c, t, host) }
+
+func (v view) ServiceRoutes(port key.Service, namespace string) map[object.Key]meshroute.Contribution {
+	if v.tr.meshTables == nil {
+		return nil
+	}
+	return v.tr.meshTables.Lookup(v.c, port, namespace)
+}
 
 // Forward is the route that serves a host of a layer 4 listener.
 type Forward struct {

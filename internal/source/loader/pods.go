@@ -15,6 +15,7 @@ import (
 type podOwner struct {
 	Kind     object.Kind       `json:"kind"`
 	Metadata metav1.ObjectMeta `json:"metadata"`
+	Status   json.RawMessage   `json:"status"`
 	Spec     struct {
 		corev1.PodSpec
 		Template    corev1.PodTemplateSpec `json:"template"`
@@ -26,11 +27,11 @@ type podOwner struct {
 	} `json:"spec"`
 }
 
-// readPods returns the reserved ports of the pods that an object of an unsupported kind describes, or nil.
-func readPods(raw []byte) *analyze.Pods {
+// readPods returns the pods that an object of an unsupported kind describes, and their reserved ports. Either may be nil.
+func readPods(raw []byte) (*analyze.Workload, *analyze.Pods) {
 	var o podOwner
 	if json.Unmarshal(raw, &o) != nil { // other kinds may use the same field names
-		return nil
+		return nil, nil
 	}
 	path, template := "spec.template.spec", o.Spec.Template
 	if o.Kind == object.Pod {
@@ -39,5 +40,13 @@ func readPods(raw []byte) *analyze.Pods {
 		path, template = "spec.jobTemplate.spec.template.spec", job
 	}
 	owner := object.Key{Kind: o.Kind, Namespace: cmp.Or(o.Metadata.Namespace, metav1.NamespaceDefault), Name: o.Metadata.Name}
-	return analyze.ReadPods(owner, path, &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec})
+	pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
+	if len(pod.Spec.Containers)+len(pod.Spec.InitContainers) == 0 {
+		return nil, nil
+	}
+	pod.Namespace, pod.Name = owner.Namespace, owner.Name
+	if o.Kind == object.Pod {
+		_ = json.Unmarshal(o.Status, &pod.Status) // only the output of kubectl has a status
+	}
+	return &analyze.Workload{Owner: owner, Pod: pod}, analyze.ReadPods(owner, path, pod)
 }

@@ -14,10 +14,12 @@ import (
 	"slices"
 	"strings"
 
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source/crd"
 	"aether.io/aether/internal/source/file/watch"
 	"aether.io/aether/internal/source/manifest"
+	"aether.io/aether/internal/source/standin"
 	"aether.io/aether/internal/source/validate"
 )
 
@@ -177,8 +179,11 @@ func (r *Reader) decode(ctx context.Context, doc *manifest.Document) analyze.Doc
 				found = append(found, manifest.Finding{Severity: manifest.Refused, Path: "data", Message: why})
 			}
 		}
+		if kind, _ := routing.Describe(doc.Key.Kind); d.Object == nil && kind.SelectsPods() {
+			d.StandIn, _, _ = standin.New(doc.Key, doc.Raw) // it encodes only values that it has decoded
+		}
 	} else {
-		d.Pods = readPods(doc.Raw)
+		d.Workload, d.Pods = readPods(doc.Raw)
 	}
 	for _, f := range found {
 		d.Problems = append(d.Problems, analyze.LoadProblem{

@@ -157,11 +157,11 @@ func traceRequest(in *analyze.Translation, at placement, q reference.Request) (*
 	if err != nil {
 		return nil, err
 	}
-	result, err := trace.Run(in, at.namespaces()[1]+"/web", request)
+	result, err := trace.Run(in, trace.Installation{}, at.namespaces()[1]+"/web", request)
 	if err != nil || !result.Outcomes[0].Closed {
 		return result, err
 	}
-	return trace.Run(in, at.namespaces()[0]+"/web", request)
+	return trace.Run(in, trace.Installation{}, at.namespaces()[0]+"/web", request)
 }
 
 // predictions returns the response for each outcome of a trace.
