@@ -127,7 +127,7 @@ func watchedPermissions(s settings, namespace string) []permission {
 		if s.legacy && (d.IsRoute() && d.Optional || routing.IsRoutePolicy(d.Kind) || d.SelectsPods()) { // the released version does not read them
 			continue
 		}
-		if s.withoutIngress && (d.Kind == object.Ingress || d.Kind == object.IngressParameters) {
+		if s.withoutIngress && (d.Kind == object.Ingress || d.Kind == object.IngressParameters || d.Kind == object.EgressPolicy) {
 			continue
 		}
 		resource := d.Resource.GroupResource().String()

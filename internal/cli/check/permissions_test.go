@@ -7,7 +7,7 @@ import (
 	"aether.io/aether/internal/identity/svid"
 )
 
-func TestIngressPermissionsFollowTheChartsVersion(t *testing.T) {
+func TestPermissionsFollowTheChartsVersion(t *testing.T) {
 	current := plannedSettings("system", Plan{WatchNamespaces: []string{"shop"}})
 	older := current
 	older.withoutIngress = true
@@ -16,6 +16,8 @@ func TestIngressPermissionsFollowTheChartsVersion(t *testing.T) {
 		{account: svid.ControllerAccount, namespace: "system", verb: "watch", resource: "ingresses.networking.k8s.io"},
 		{account: svid.ControllerAccount, namespace: "system", verb: "update", resource: "ingresses.networking.k8s.io/status"},
 		{account: svid.ControllerAccount, namespace: "system", verb: "list", resource: "ingressparameters.config.aether.io"},
+		{account: svid.ControllerAccount, namespace: "system", verb: "list", resource: "egresspolicies.config.aether.io"},
+		{account: svid.ControllerAccount, namespace: "system", verb: "update", resource: "egresspolicies.config.aether.io/status"},
 	} {
 		if !slices.Contains(releasePermissions(current), p) || slices.Contains(releasePermissions(older), p) {
 			t.Errorf("only the current chart must need %+v", p)

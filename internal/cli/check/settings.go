@@ -44,7 +44,7 @@ type settings struct {
 	seeds           bool // the controller creates the default MeshConfig
 	legacy          bool // the chart predates CA rotation, and needs fewer permissions
 	firstMesh       bool // the mesh is that of 0.2.0, which needs fewer permissions
-	withoutIngress  bool // the chart is known or assumed to be older than 0.3.0, and does not read Ingresses
+	withoutIngress  bool // the chart is known or assumed to be older than 0.3.0, and reads neither Ingresses nor EgressPolicies
 
 	webhook        bool
 	patchesWebhook bool   // the controller maintains the webhook's caBundle

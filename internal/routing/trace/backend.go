@@ -23,7 +23,7 @@ func (a *attempt) decideBackends(plaintext string) {
 			continue
 		}
 		in := delivery{backend: o.Backend, call: a.callFor(o), plaintext: plaintext}
-		if unlisted := a.in.Config.Unlisted; a.Gateway == "" && in.call.Method != "" && plaintext == "" && unlisted[object.HTTPRoute]+unlisted[object.GRPCRoute] != "" {
+		if a.Gateway == "" && in.call.Method != "" && plaintext == "" && a.lacksRoutes() {
 			in.doubt = "routes cannot be listed"
 		}
 		if to.Unverified || slices.ContainsFunc(a.Policies, func(p Policy) bool {
@@ -35,6 +35,16 @@ func (a *attempt) decideBackends(plaintext string) {
 			a.decideService(in, s, port)
 		}
 	}
+}
+
+// lacksRoutes reports whether a kind of routes for HTTP requests cannot be listed.
+func (t *tracer) lacksRoutes() bool {
+	for k := range t.in.Config.Unlisted {
+		if kind, isRoute := t.kinds.Find(k); isRoute && slices.Contains(kind.Protocols, gatewayv1.HTTPProtocolType) {
+			return true
+		}
+	}
+	return false
 }
 
 // decideGateway records the decisions for the proxies of a Gateway, if its backends may be in the mesh.
