@@ -59,6 +59,15 @@ func TestTraceFailsOnAVerdict(t *testing.T) {
 	}
 }
 
+func TestTraceDoubtsInputThatCannotBeRead(t *testing.T) {
+	for from, want := range map[string]int{"pod/web/front": 1, "pod/web/other": 2} {
+		out, status, err := execute(t, "kind: [", "trace", "tcp://db.shop:5432", "--from", from, "--fail-on", "denied", meshManifests, "-")
+		if status != want || !strings.Contains(fmt.Sprint(out, err), "-:1 cannot be read") {
+			t.Errorf("%s: exit status %d, want %d; %v:\n%s", from, status, want, err, out)
+		}
+	}
+}
+
 func TestTraceRejectsBadCallers(t *testing.T) {
 	for args, want := range map[string]string{
 		"http://cart.shop --from front":                                  "write it as pod/NAMESPACE/NAME",

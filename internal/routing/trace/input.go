@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/analyze"
@@ -62,6 +63,16 @@ func (a *attempt) addInputNotes() {
 	if len(unlisted) > 0 {
 		a.note("the result may be wrong, because these kinds cannot be listed: %s", report.Abbreviate(unlisted))
 	}
+}
+
+// unreadable describes the first file or document that cannot be parsed, or returns "". It may hold any object.
+func (t *tracer) unreadable() string {
+	for _, f := range t.in.Findings {
+		if f.Code == code.Unreadable {
+			return fmt.Sprintf("%s:%d cannot be read (%s)", f.File, f.Line, strings.TrimPrefix(f.Path+": "+f.Message, ": "))
+		}
+	}
+	return ""
 }
 
 func describeDocument(f analyze.Finding) string {

@@ -33,6 +33,9 @@ func RunFrom(in *analyze.Translation, installation Installation, from object.Key
 		a.view = v
 		err = a.traceFrom(from)
 	})
+	if why := a.unreadable(); err != nil && why != "" {
+		return nil, fmt.Errorf("%s: %w", why, err)
+	}
 	if err != nil {
 		return nil, err
 	}

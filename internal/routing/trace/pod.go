@@ -101,6 +101,8 @@ func (t *tracer) policiesOf(kind object.Kind, p pod) podPolicies {
 	switch why, unlisted := t.in.Config.Unlisted[kind]; {
 	case unlisted:
 		out.doubt = fmt.Sprintf("the kind %s cannot be listed: %s", kind, why)
+	case t.unreadable() != "":
+		out.doubt = t.unreadable()
 	case mesh.IsUnconfirmed(p.Pod):
 		out.doubt = "the pod's node has no running agent, so its policies may not be enforced"
 	case slices.ContainsFunc(out.list, func(p podpolicy.Policy) bool { return !p.Selector.Empty() }):
