@@ -21,7 +21,7 @@ type Workload struct {
 type PodQuery struct {
 	Namespace, Name string
 	ServiceAccount  string
-	IP              string // excludes pods that use their node's network
+	IP              string
 	Labels          map[string]string
 }
 
@@ -30,7 +30,7 @@ func (q PodQuery) Matches(pod *corev1.Pod) bool {
 	fits := func(want, got string) bool { return want == "" || want == got }
 	hasIP := pod.Status.PodIP == q.IP || slices.Contains(pod.Status.PodIPs, corev1.PodIP{IP: q.IP})
 	return fits(q.Namespace, pod.Namespace) && fits(q.Name, pod.Name) && fits(q.ServiceAccount, mesh.ServiceAccount(pod)) &&
-		(q.IP == "" || hasIP && !pod.Spec.HostNetwork) && labels.ValidatedSetSelector(q.Labels).Matches(labels.Set(pod.Labels)) && !mesh.IsFinished(pod)
+		(q.IP == "" || hasIP) && labels.ValidatedSetSelector(q.Labels).Matches(labels.Set(pod.Labels)) && !mesh.IsFinished(pod)
 }
 
 // TargetPort returns the pod's port for a Service port, or 0 if the pod has no port of that name.

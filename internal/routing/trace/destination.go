@@ -22,12 +22,12 @@ type destination struct {
 
 func (a *attempt) resolve(namespace string) (destination, error) {
 	if a.request.serverName == "" {
-		return a.resolveAddress(a.request.address), nil
+		return a.resolveAddress(a.request.address)
 	}
 	return a.resolveName(a.request.address, namespace)
 }
 
-func (a *attempt) resolveAddress(address string) destination {
+func (a *attempt) resolveAddress(address string) (destination, error) {
 	for _, k := range a.keys {
 		d := a.in.Documents[k] // Objects also has addresses that the analysis made up
 		if k.Kind != object.Service || d == nil {
@@ -37,21 +37,23 @@ func (a *attempt) resolveAddress(address string) destination {
 		switch {
 		case !valid:
 		case s.Spec.ClusterIP == address || slices.Contains(s.Spec.ClusterIPs, address):
-			return destination{service: s}
+			return destination{service: s}, nil
 		case slices.ContainsFunc(s.Status.LoadBalancer.Ingress, func(in corev1.LoadBalancerIngress) bool {
 			return in.IP == address && (in.IPMode == nil || *in.IPMode != corev1.LoadBalancerIPModeProxy)
 		}):
-			return destination{service: s, balancer: true}
+			return destination{service: s, balancer: true}, nil
 		}
 	}
 	switch p, found, err := a.podAt(address); {
+	case found && p.Pod.Spec.HostNetwork:
+		return destination{}, fmt.Errorf("%s is the address of a node; for a node port, trace its Service instead", address)
 	case found:
-		return destination{pod: &p}
+		return destination{pod: &p}, nil
 	case err != nil:
-		return destination{doubt: fmt.Sprintf("%s may be the address of a pod: %v", address, err)}
+		return destination{doubt: fmt.Sprintf("%s may be the address of a pod: %v", address, err)}, nil
 	}
 	a.note("no Service or pod in the input has the address %s, so it counts as outside the cluster", address)
-	return destination{}
+	return destination{}, nil
 }
 
 // resolveName reads SERVICE, SERVICE.NAMESPACE and the longer forms, each optionally after the hostname of a pod.

@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -17,9 +18,10 @@ import (
 
 // outsideCall is a connection to a hostname or an IP address outside the cluster.
 type outsideCall struct {
-	host  string
-	port  uint32
-	named bool // the connection carries the hostname, in TLS or HTTP
+	host    string // the name that the client sends, or else the host that it dials
+	address string // the IP address that it dials, if known
+	port    uint32
+	named   bool // the connection carries the hostname, in TLS or HTTP
 }
 
 // allowedBy omits the wildcards for a connection that they cannot match.
@@ -27,12 +29,19 @@ func (c outsideCall) allowedBy(e *mesh.Egress) bool {
 	if e != nil && !c.named {
 		e = &mesh.Egress{Allow: slices.DeleteFunc(slices.Clone(e.Allow), func(d mesh.Outside) bool { return strings.HasPrefix(d.Host, "*") })}
 	}
-	return e.Allows(c.host, c.port)
+	return e.Allows(c.host, c.port) || c.address != "" && e.Allows(c.address, c.port)
 }
 
 // traceEgress follows a call to an outside host. doubt says why the host may be inside the cluster.
 func (a *attempt) traceEgress(host string, callers []pod, doubt string) {
 	call := outsideCall{host: host, port: a.request.port, named: a.request.protocol != gatewayv1.TCPProtocolType}
+	if net.ParseIP(host) != nil {
+		call.address = host
+	}
+	if sent := cmp.Or(a.Request.Host, a.Request.ServerName); sent != "" && sent != host && net.ParseIP(sent) == nil {
+		call.host = sent
+		a.note("the client sends the name %s, so hostnames of EgressPolicies are compared with that name", sent)
+	}
 	backend := net.JoinHostPort(host, fmt.Sprint(call.port))
 	a.Outcomes = []Outcome{{Percent: 100, Backend: backend, Message: "outside the cluster"}}
 	for _, p := range callers {
@@ -112,10 +121,10 @@ func (a *attempt) egressCandidates(s podPolicies, d Decision, call outsideCall) 
 			field, message = fieldProtocol, "a wildcard matches only TLS and HTTP; use a tls, https or http URL if the client speaks one of them"
 		case anyPort.compile().Allows(call.host, call.port):
 			field, message = fieldPort, "it allows only port "+listPorts(ports)
-		case onPort && isAddress && len(hostnames) > 0:
+		case onPort && isAddress && len(hostnames) > 0 && a.Request.Method == "":
 			field = fieldAddress
 			a.note("the trace does not use DNS: %s is allowed if it is an address of an allowed hostname; trace that hostname to check", call.host)
-		case onPort && !isAddress && len(cidrs) > 0:
+		case onPort && call.address == "" && len(cidrs) > 0:
 			a.note("the trace does not use DNS: %s is allowed if its address is in an allowed CIDR; trace that address to check", call.host)
 		case isAddress:
 			field = fieldAddress

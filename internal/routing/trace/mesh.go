@@ -108,6 +108,9 @@ func (a *attempt) traceService(to destination, namespace, plaintext string) erro
 		a.traceToPods(backendName(port), pods, plaintext)
 		return nil
 	}
+	if s.Spec.ClusterIP == corev1.ClusterIPNone && len(a.in.PodPolicies(object.EgressPolicy, namespace, "")) > 0 {
+		return fmt.Errorf("%s is headless and has no selector, so EgressPolicies may apply to its endpoints; trace the address of one", a.Service)
+	}
 	if tcpPort(s, port.Port) == nil {
 		return fmt.Errorf("%s has no TCP port %d; use one of its ports in the URL: %s", a.Service, port.Port, listPorts(tcpPorts(s)))
 	}

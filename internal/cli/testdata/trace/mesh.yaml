@@ -151,3 +151,9 @@ metadata: {name: migrate, namespace: web}
 spec:
   podSelector: {matchLabels: {app: migrate}}
   mode: Audit
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: agent, namespace: aether-system}
+spec: {hostNetwork: true, containers: [{name: agent}]}
+status: {podIP: 10.0.0.2}
