@@ -76,7 +76,9 @@ func (p Pod) EgressFilter() (*listenerv3.Filter, error) {
 	pack.Check(err)
 	m.EarlyHeaderMutationExtensions = []*corev3.TypedExtensionConfig{pack.Extension("envoy.http.early_header_mutation.header_mutation", &earlyv3.HeaderMutation{
 		Mutations: slices.Concat(untraced.earlyMutations(), []*mutationv3.HeaderMutation{
-			set(ScopeHeader, p.Scope, overwrite), remove(EgressHostHeader), set(EgressHostHeader, hostname("request.host"), add),
+			set(ScopeHeader, p.Scope, overwrite), remove(EgressHostHeader),
+			// The authority of CONNECT names the target of a proxy, and not the destination of the connection.
+			set(EgressHostHeader, hostname(choose("request.method == 'CONNECT'", unchanged, "request.host")), add),
 		}),
 	})}
 	const name = "%REQ(" + EgressHostHeader + ")%"

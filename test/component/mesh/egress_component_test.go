@@ -7,10 +7,12 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"maps"
+	"math"
 	"net"
 	"net/http"
 	"net/netip"
@@ -22,6 +24,7 @@ import (
 	"time"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/proxy/envoyadmin"
@@ -223,6 +226,68 @@ func TestEgressHostnames(t *testing.T) {
 		t.Errorf("CONNECT gives %q", got)
 	}
 	r.app.client(t, true).expect(http.StatusForbidden, http.MethodGet, at(r.good.IP, 8080), "")
+}
+
+// NetworkPolicies and the outside host must see the pod's address, also where Envoy resolves the name.
+func TestEgressLeavesFromThePod(t *testing.T) {
+	r := newEgressRig(t, plan.Config{})
+	second, l := r.pod("shop", "second"), r.good.Listen(t, ":9000")
+	policy := allowing(mesh.Outside{Host: "*.good.test"})
+	second.plan.Egress = second.plan.Egress.Next(policy, nil)
+	must.NoError(t, r.planner.SetPod(second.plan))
+	r.setPolicies(policy, nil)
+	for _, c := range []struct {
+		pod      *pod
+		from, to netip.Addr
+	}{{r.app, r.app.IP, r.evil.IP}, {r.app, r.app.IPv6, r.evil.IPv6}, {second, second.IP, r.evil.IP}} {
+		c.pod.dial(t, at(c.to, 9000)).send("GET / HTTP/1.1\r\nHost: api.good.test\r\n\r\n")
+		secure := tls.Client(c.pod.dial(t, at(c.to, 9000)).Conn, &tls.Config{ServerName: "api.good.test"})
+		go func() { _ = secure.HandshakeContext(t.Context()) }() // ends with the test
+		for range 2 {
+			if got := accept(t, l).RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap(); got != c.from {
+				t.Errorf("the server sees %s, want %s", got, c.from)
+			}
+		}
+	}
+}
+
+func TestEgressAuditPassesATunnelToAProxy(t *testing.T) {
+	r := newEgressRig(t, plan.Config{})
+	l := r.good.Listen(t, ":8888")
+	r.setPolicies(nil, allowing())
+	client := r.app.dial(t, at(r.good.IP, 8888))
+	client.send("CONNECT evil.test:443 HTTP/1.1\r\nHost: evil.test:443\r\n\r\n")
+	proxy := accept(t, l)
+	if got := proxy.head(); !strings.HasPrefix(got, "CONNECT evil.test:443 ") {
+		t.Fatalf("the proxy received %q", got)
+	}
+	proxy.send("HTTP/1.1 200 OK\r\n\r\n")
+	client.head()
+	pingOver(client, proxy)
+	must.NoError(t, errors.Join(client.Close(), proxy.Close()))
+	r.awaitLog("HTTP/1.1 " + r.good.IP.String() + " 8888 <nil> denied")
+}
+
+func TestEgressSizeMatchesEnvoy(t *testing.T) {
+	r := newRig(t, plan.Config{AccessLog: os.DevNull})
+	pods := []*pod{r.pod("shop", "first"), r.pod("shop", "second")}
+	var list []mesh.Outside
+	for i := range 30 {
+		list = append(list, mesh.Outside{Host: fmt.Sprintf("host-%d.test", i), Port: 443})
+	}
+	for i, p := range pods {
+		r.sync()
+		before := r.heap()
+		p.plan.Egress = p.plan.Egress.Next(allowing(list[:i*len(list)]...), nil)
+		must.NoError(t, r.planner.SetPod(p.plan))
+		r.sync()
+		_, grants := p.plan.Egress.Limit(math.MaxInt)
+		used, estimate := r.heap()-before, grants*envoymesh.GrantSize
+		t.Logf("%d hostnames take %d KiB, and the estimate is %d KiB", len(p.plan.Egress.Allow), used>>10, estimate>>10)
+		if estimate < used*8/10 || estimate > used*3 {
+			t.Error("the estimate is too far off")
+		}
+	}
 }
 
 // connect opens a connection on which the server speaks first.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/model/mesh"
 )
@@ -40,6 +41,15 @@ func listen(f *Facts)               { f.Listening = true }
 
 func reject(f *Facts) { f.SVID, f.SVIDFailure = false, SVIDFailure{Reason: "NoEntry", Rejected: true} }
 
+func withEgress(f Facts, e Egress) Facts {
+	f.Egress = e
+	return f
+}
+
+func egress(e capture.Egress) *Rules {
+	return &Rules{Table: true, Capture: true, Strict: true, Egress: e}
+}
+
 func TestLifecycle(t *testing.T) {
 	ready := Facts{Membership: Member, Strict: true, SVID: true, Running: true}
 	inMesh := ready
@@ -59,6 +69,18 @@ func TestLifecycle(t *testing.T) {
 			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict, waiting: "rules"},
 			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "condition"},
 			{change: func(f *Facts) { f.Condition = enrolled }, phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "-"},
+		}},
+		"a new pod waits for its egress listeners": {Added(start), withEgress(ready, Egress{Selected: true, Enforced: true}), []step{
+			{phase: Starting, listeners: AllListeners},
+			{change: listen, phase: Starting, listeners: AllListeners, waiting: "Envoy"},
+			{change: func(f *Facts) { f.Egress.Listening = true }, phase: Capturing, listeners: AllListeners, rules: egress(capture.EgressCaptured)},
+		}},
+		"only an enforced EgressPolicy refuses connections without Envoy": {settled, withEgress(inMesh, Egress{Selected: true, Failed: true}), []step{
+			{phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled},
+			{change: func(f *Facts) { f.Egress.Enforced = true }, phase: Enrolled, listeners: AllListeners, rules: egress(capture.EgressRefused), condition: ReasonEnrolled},
+		}},
+		"a blocked pod reaches nothing outside": {settled, withEgress(inMesh, Egress{Selected: true, Enforced: true, Listening: true}), []step{
+			{change: reject, phase: Blocked, rules: egress(capture.EgressRefused)},
 		}},
 		"a pod with its own network stack leaves, and keeps its sandbox": {settled, inMesh, []step{
 			{change: func(f *Facts) { f.Membership, f.Withdrawal = Excluded, Condition{Reason: ReasonUnsupportedNetwork} }, phase: Unenrolling, listeners: AllListeners, rules: permissive},
