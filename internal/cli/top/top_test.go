@@ -143,6 +143,26 @@ shop/cart  data/db:5432     3     0.5       0.0       mTLS+plaintext
 	}
 }
 
+func TestOutsideHostsHaveTheirOwnRows(t *testing.T) {
+	const want = `03:04:05  last 10 s from 1 Envoy
+
+CALLER     SERVICE              RPS  SUCCESS  P50  P99  SECURITY
+shop/cart  a.test:80 (outside)  2.0  100.00%  -    -    -
+shop/cart  b.test:80 (outside)  1.0  0.00%    -    -    -
+
+CALLER     TCP DESTINATION              OPEN  OPENED/S  FAILED/S  SECURITY
+shop/cart  [2001:db8::1]:443 (outside)  1     0.0       0.0       -
+`
+	got := run(t, top.Filter{}, script{at(0), at(10,
+		inspect.Series{ID: 1, Flow: inspect.Flow{Client: "shop/cart", Host: "a.test", Port: 80}, Count: 20},
+		inspect.Series{ID: 2, Flow: inspect.Flow{Client: "shop/cart", Host: "b.test", Port: 80}, Count: 10, Failed: true},
+		inspect.Series{ID: 3, Flow: inspect.Flow{Client: "shop/cart", Host: "2001:db8::1", Port: 443, TCP: true}, Open: 1},
+	)})
+	if d := cmp.Diff(want, got.Text()); d != "" {
+		t.Error(d)
+	}
+}
+
 func TestNamespacesMatchEitherEnd(t *testing.T) {
 	for namespace, want := range map[string][3]int{"edge": {1, 1, 0}, "shop": {1, 2, 1}, "data": {0, 0, 1}, "sho": {}} {
 		r := run(t, top.Filter{Namespaces: []string{namespace}}, mixed())

@@ -51,7 +51,7 @@ func (r *Reconciler) setEgress(p *pod, w *meshv1.Workload, next mesh.Policies) {
 
 // observeEgress updates what is known about the egress listeners of a pod with a sandbox.
 func (r *Reconciler) observeEgress(p *pod, status podnet.Status) lifecycle.Egress {
-	if p.Egress != nil && !p.Egress.IsActive() && status.EgressIdle {
+	if !p.Egress.IsActive() && (status.EgressIdle || !p.EgressListening) { // the listeners have no connection left
 		p.Egress = nil
 	}
 	p.EgressListening = p.Egress != nil && (p.EgressListening || status.EgressListening)

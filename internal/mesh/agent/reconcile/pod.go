@@ -146,9 +146,7 @@ func (r *Reconciler) detach(p *pod, now time.Time) {
 	p.worker.Release()
 	p.finish(errDeleted)
 	p.worker, p.sandbox, p.SandboxID, p.State, p.planError = nil, sandbox.Sandbox{}, "", lifecycle.Deleted(now), ""
-	if p.EgressListening = false; !p.Egress.IsActive() {
-		p.Egress = nil
-	}
+	p.EgressListening, p.EgressFailed = false, false
 }
 
 func (r *Reconciler) membership(p *pod) lifecycle.Membership {
