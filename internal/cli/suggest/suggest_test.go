@@ -154,7 +154,7 @@ func TestEnforcedPoliciesAllowEveryCallThatWasSeen(t *testing.T) {
 	}{
 		"odd requests":    {shape{6, 1, 3, 2, 3, 4}, 60, ""},
 		"many siblings":   {shape{400, 1, 1, 1, 200, 1 << 30}, 1, "{id}"},
-		"many paths":      {shape{900, 1, 3, 1, 12, 1 << 30}, 1, "wider patterns"},
+		"many paths":      {shape{700, 1, 8, 1, 12, 1 << 30}, 1, "wider patterns"},
 		"many callers":    {shape{200, 1, 70, 1, 2, 1 << 30}, 1, "share their requests"},
 		"many ports":      {shape{200, 1, 2, 50, 3, 100}, 1, "whole ports"},
 		"many grants":     {shape{900, 2, 100, 40, 3, 100}, 1, "whole namespaces"},
