@@ -17,13 +17,11 @@ import (
 // Envoy: percent, 0 or 100 (ADR 0082).
 const CallLog = "aether.call_log.enabled."
 
-// The custom tags of an entry of the call log.
+// The custom tags of a request in the call log. Connections have none, which would take memory in each filter chain.
 const (
-	CallPeer        = "peer"         // the caller's SPIFFE ID
-	CallRelayedPeer = "relayed_peer" // the same, if the call has passed the relay
-	CallDestination = "destination"  // the application's address and port
-	CallMethod      = "method"       // the entry's own field has no custom methods
-	CallDecision    = "decision"     // Allowed or Denied, if an enforced policy selects the pod
+	CallDestination = "destination" // the application's address and port, also for a denied request
+	CallMethod      = "method"      // the entry's own field has no custom methods
+	CallDecision    = "decision"    // Allowed or Denied, if an enforced policy selects the pod
 )
 
 const (
@@ -45,16 +43,16 @@ func (t telemetry) callLogger(p *wire.Packer) *accesslogv3.AccessLog {
 			EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.XDSCluster},
 		}},
 		BufferFlushInterval: durationpb.New(CallLogWait), BufferSizeBytes: wrapperspb.UInt32(callLogBuffer),
-		CustomTags: []*tracingv3.CustomTag{
-			value(CallPeer, Pod{}.caller().identity), value(CallRelayedPeer, Pod{Relayed: true}.caller().identity),
-			value(CallDestination, "%FILTER_STATE(envoy.network.transport_socket.original_dst_address:PLAIN)%"),
-		},
+		FilterStateObjectsToLog: []string{CallerKey},
 	}
 	watched := percent(CallLog+t.key, 0)
 	if t.tcp {
 		return logger(p, "envoy.access_loggers.tcp_grpc", all(logType(connected, false), watched), &grpclogv3.TcpGrpcAccessLogConfig{CommonConfig: common})
 	}
-	common.CustomTags = append(common.CustomTags, value(CallMethod, "%REQ(:METHOD)%"), value(CallDecision, "%DYNAMIC_METADATA("+rbacMetadata+":"+rbacResult+")%"))
+	common.CustomTags = []*tracingv3.CustomTag{
+		value(CallDestination, "%FILTER_STATE(envoy.network.transport_socket.original_dst_address:PLAIN)%"),
+		value(CallMethod, "%REQ(:METHOD)%"), value(CallDecision, "%DYNAMIC_METADATA("+rbacMetadata+":"+rbacResult+")%"),
+	}
 	return logger(p, "envoy.access_loggers.http_grpc", watched, &grpclogv3.HttpGrpcAccessLogConfig{
 		CommonConfig: common, AdditionalRequestHeadersToLog: []string{"content-type", "upgrade"},
 	})

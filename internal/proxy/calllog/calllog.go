@@ -3,9 +3,12 @@
 package calllog
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"net"
 	"net/netip"
 	"strings"
 	"sync/atomic"
@@ -13,6 +16,7 @@ import (
 	logv3 "github.com/envoyproxy/go-control-plane/envoy/data/accesslog/v3"
 	servicev3 "github.com/envoyproxy/go-control-plane/envoy/service/accesslog/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/mesh"
@@ -81,7 +85,7 @@ func entries(m *servicev3.StreamAccessLogsMessage) (list []Entry) {
 		headers := request.GetRequest().GetRequestHeaders()
 		e.Path, _, _ = strings.Cut(request.GetRequest().GetPath(), "?")
 		e.Upgrade, e.GRPC = headers["upgrade"], strings.HasPrefix(headers["content-type"], "application/grpc")
-		if complete && e.Method != "" && !request.GetCommonProperties().GetResponseFlags().GetDownstreamProtocolError() {
+		if complete && e.Method != "" && e.Method != "-" && !request.GetCommonProperties().GetResponseFlags().GetDownstreamProtocolError() {
 			list = append(list, e)
 		}
 	}
@@ -89,14 +93,20 @@ func entries(m *servicev3.StreamAccessLogsMessage) (list []Entry) {
 }
 
 func entryOf(common *logv3.AccessLogCommon) (e Entry, complete bool) {
-	tag := func(name string) string {
-		if value := common.GetCustomTags()[name]; value != "-" {
-			return value
-		}
-		return ""
-	}
-	to, err := netip.ParseAddrPort(tag(hcm.CallDestination))
-	e = Entry{Destination: to.Addr().Unmap(), Denied: tag(hcm.CallDecision) == hcm.Denied}
-	e.Identity, e.Port, e.Method = tag(hcm.CallPeer)+tag(hcm.CallRelayedPeer), uint32(to.Port()), tag(hcm.CallMethod)
+	tags, upstream := common.GetCustomTags(), common.GetUpstreamRemoteAddress().GetSocketAddress()
+	to, err := netip.ParseAddrPort(cmp.Or(tags[hcm.CallDestination], net.JoinHostPort(upstream.GetAddress(), fmt.Sprint(upstream.GetPortValue()))))
+	e = Entry{Destination: to.Addr().Unmap(), Denied: tags[hcm.CallDecision] == hcm.Denied}
+	e.Identity, e.Port, e.Method = identityOf(common), uint32(to.Port()), tags[hcm.CallMethod]
 	return e, err == nil && e.Identity != ""
+}
+
+func identityOf(common *logv3.AccessLogCommon) string {
+	for _, name := range common.GetTlsProperties().GetPeerCertificateProperties().GetSubjectAltName() {
+		if name.GetUri() != "" {
+			return name.GetUri()
+		}
+	}
+	var relayed wrapperspb.StringValue
+	_ = common.GetFilterStateObjects()[hcm.CallerKey].UnmarshalTo(&relayed) // the identity is then empty
+	return relayed.GetValue()
 }

@@ -5,6 +5,8 @@ package agent_test
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -56,7 +58,7 @@ func (r *rig) startPermissive(t *testing.T, name string, pod *netns.Pod) {
 }
 
 // exchange sends a request on a new connection, which stays open.
-func exchange(t *testing.T, from *netns.Pod, to, method, path, headers string) {
+func exchange(t *testing.T, from *netns.Pod, to, method, path, headers string) net.Conn {
 	t.Helper()
 	conn := must.OrPanic(from.DialContext(t.Context(), "tcp", to))
 	t.Cleanup(func() { _ = conn.Close() })
@@ -64,6 +66,7 @@ func exchange(t *testing.T, from *netns.Pod, to, method, path, headers string) {
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	must.NoError(t, err)
 	must.NoError(t, resp.Body.Close())
+	return conn
 }
 
 // serveDNS answers every query with an alias that has the server's own address.
@@ -151,7 +154,11 @@ func TestWatchRecordsTheTrafficOfANamespace(t *testing.T) {
 	exchange(t, r.client, serviceAddress(), "POST", "/shop.Cart/Add", "Content-Type: application/grpc-web\r\nContent-Length: 0\r\n")
 	exchange(t, r.client, serviceAddress(), "GET", "/exec", "Connection: upgrade\r\nUpgrade: SPDY/3.1\r\n")
 	exchange(t, r.client, addressOf(r.web, appPort), "DELETE", "/relayed", "")
-	exchange(t, r.client, addressOf(r.web, streamPort), "GET", "/", "")
+	ownTLS := tls.Client(must.OrPanic(r.client.DialContext(t.Context(), "tcp", addressOf(r.web, appPort))), &tls.Config{ServerName: "web"})
+	if err := errors.Join(ownTLS.HandshakeContext(t.Context()), ownTLS.Close()); !errors.As(err, new(tls.RecordHeaderError)) {
+		t.Fatalf("the handshake returned %v, want the application's HTTP response", err)
+	}
+	must.NoError(t, exchange(t, r.client, addressOf(r.web, streamPort), "GET", "/", "").Close())
 	exchange(t, outside, addressOf(r.web, probePort), "GET", "/", "")
 	exchange(t, r.web, addressOf(r.web, probePort), "GET", "/", "")
 	must.NoError(t, plaintext(addressOf(r.client, probePort)))
@@ -174,7 +181,7 @@ func TestWatchRecordsTheTrafficOfANamespace(t *testing.T) {
 		"job outside {" + overIPv6 + " [] false}",
 		"web from client: 8080 denied []", "web from client: 8080 grpc POST[/shop.Cart/Add]",
 		"web from client: 8080 http DELETE[/relayed]", "web from client: 8080 http GET[/ /orders/{id}]",
-		"web from client: 8080 tunnel []", "web from client: 8080 unclear PURGE[]",
+		"web from client: 8080 tcp []", "web from client: 8080 tunnel []", "web from client: 8080 unclear PURGE[]",
 		"web from client: 9000 tcp []", "web from client: 9001 tcp []",
 		fmt.Sprintf("web plaintext {%s %d}", outside.IP, probePort), fmt.Sprintf("web plaintext {%s %d}", outside.IP, oldStreamPort),
 	}
