@@ -168,17 +168,22 @@ func TestWatchRecordsTheTrafficOfANamespace(t *testing.T) {
 		t.Errorf("the watch has changed listeners:\n%s", diff)
 	}
 
+	// A pod that starts during the watch, and whose outside connections pass Envoy.
 	job := r.newPodWith(netns.DualStack)
+	r.cluster.schedule("job", mesh.Policies{Egress: &mesh.Egress{Allow: []mesh.Outside{{Host: outside.IP.String() + "/32", Port: appPort}}}}.Encode)
 	r.startPermissive(t, "job", job)
+	must.OrPanic(get(clientIn(job, false), addressOf(outside, appPort)))
 	overIPv6 := netip.AddrPortFrom(outside.IPv6, appPort).String()
-	must.OrPanic(get(clientIn(job, false), overIPv6))
+	if _, err := get(clientIn(job, false), overIPv6); err == nil {
+		t.Error("the EgressPolicy has allowed", overIPv6)
+	}
 	r.cluster.schedule("web", func(w *meshv1.Workload) { w.Access = &meshv1.Access{} })
 	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
 
 	want := []string{
 		"client outside {" + addressOf(outside, streamPort) + " [api.example.test] false}",
 		"client outside {" + addressOf(outside, oldStreamPort) + " [api.example.test] false}",
-		"job outside {" + overIPv6 + " [] false}",
+		"job outside {" + addressOf(outside, appPort) + " [] false}", "job outside {" + overIPv6 + " [] true}",
 		"web from client: 8080 denied []", "web from client: 8080 grpc POST[/shop.Cart/Add]",
 		"web from client: 8080 http DELETE[/relayed]", "web from client: 8080 http GET[/ /orders/{id}]",
 		"web from client: 8080 tcp []", "web from client: 8080 tunnel []", "web from client: 8080 unclear PURGE[]",
