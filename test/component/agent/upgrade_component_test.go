@@ -55,12 +55,17 @@ func TestUpgrade(t *testing.T) {
 	u.idle, u.tunnel = onOneConnection(t, u.client), onOneConnection(t, u.client)
 	must.NoError(t, errors.Join(post(u.idle, serviceAddress())(), post(u.tunnel, addressOf(u.web, probePort))()))
 
+	good, evil := database(t), database(t)
+	c.schedule("client", mesh.Policies{Egress: &mesh.Egress{Allow: []mesh.Outside{{Host: good.IP.String() + "/32"}}}}.Encode)
+	u.await(t, "the EgressPolicy", func() error { return errors.Join(u.denied(u.client, evil), u.query(u.client, good)) })
+
 	h2 := clientIn(u.client, true)
 	h2.Transport.(*http.Transport).Protocols = unencryptedHTTP2()
 	stop := u.sustain(t,
 		post(clientIn(u.client, false), serviceAddress()), post(clientIn(u.client, true), serviceAddress()), post(h2, serviceAddress()),
 		post(clientIn(u.web, false), serviceAddress()), post(clientIn(u.client, false), addressOf(u.web, probePort)),
 		post(u.tunnel, addressOf(u.web, probePort)), func() error { return strict(u.web) },
+		func() error { return errors.Join(u.denied(u.client, evil), u.query(u.client, good)) },
 	)
 	ok := t.Run("the successor waits for a pod that it cannot serve", u.blockedSuccessor) &&
 		t.Run("the old agent resumes while the successor is down", u.failedSuccessor) &&
