@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"net/http"
 	"strconv"
 	"strings"
 
@@ -55,7 +54,7 @@ func (p Pod) egressRoutes() *routev3.RouteConfiguration {
 	others := []*routev3.Route{hcm.DefaultRoute(egressCluster), hcm.TunnelRoute(egressCluster)}
 	for _, r := range others {
 		if r.Name = hcm.AuditedRoute; p.Egress.IsEnforced() {
-			r.Name, r.Action = hcm.Denied, &routev3.Route_DirectResponse{DirectResponse: &routev3.DirectResponseAction{Status: http.StatusForbidden}}
+			r.Name, r.Action = hcm.Denied, &routev3.Route_DirectResponse{DirectResponse: &routev3.DirectResponseAction{Status: 403}}
 		}
 	}
 	config := hcm.MeshRoutes(p.egressScope(), append(append(byAddress, byName...), others...)...)

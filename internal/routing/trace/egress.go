@@ -24,10 +24,13 @@ type outsideCall struct {
 	named   bool // the connection carries the hostname, in TLS or HTTP
 }
 
-// allowedBy omits the wildcards for a connection that they cannot match.
+// allowedBy omits the hostnames for a connection that they cannot match.
 func (c outsideCall) allowedBy(e *mesh.Egress) bool {
 	if e != nil && !c.named {
-		e = &mesh.Egress{Allow: slices.DeleteFunc(slices.Clone(e.Allow), func(d mesh.Outside) bool { return strings.HasPrefix(d.Host, "*") })}
+		e = &mesh.Egress{Allow: slices.DeleteFunc(slices.Clone(e.Allow), func(d mesh.Outside) bool {
+			_, isRange := d.Range()
+			return strings.HasPrefix(d.Host, "*") || !isRange && slices.Contains(mesh.WebPorts(), uint16(c.port))
+		})}
 	}
 	return e.Allows(c.host, c.port) || c.address != "" && e.Allows(c.address, c.port)
 }
@@ -118,7 +121,7 @@ func (a *attempt) egressCandidates(s podPolicies, d Decision, call outsideCall) 
 		field, message := fieldHostname, "it allows only "+report.Abbreviate(slices.Concat(hostnames, cidrs))
 		switch isAddress, onPort := net.ParseIP(call.host) != nil, len(ports) == 0 || slices.Contains(ports, call.port); {
 		case r.compile().Allows(call.host, call.port):
-			field, message = fieldProtocol, "a wildcard matches only TLS and HTTP; use a tls, https or http URL if the client speaks one of them"
+			field, message = fieldProtocol, "a wildcard, and any hostname at port 80 or 443, matches only TLS and HTTP; use a tls, https or http URL if the client speaks one of them"
 		case anyPort.compile().Allows(call.host, call.port):
 			field, message = fieldPort, "it allows only port "+listPorts(ports)
 		case onPort && isAddress && len(hostnames) > 0 && a.Request.Method == "":

@@ -31,7 +31,7 @@ func TestAddressesOutliveTheirAnswers(t *testing.T) {
 			t.Helper()
 			current.Store(&a)
 			r.Want(t.Context(), map[string][]netip.Addr{"db.test": {address(1)}})
-			<-time.After(after)
+			time.Sleep(after)
 			synctest.Wait()
 			if got, ready := r.Addresses("db.test"); !ready || fmt.Sprint(got) != want {
 				t.Errorf("got %v, ready %t; want %s", got, ready, want)

@@ -42,7 +42,7 @@ func TestRotatingAddressesRarelyUpdateAPod(t *testing.T) {
 		r := &Reconciler{pods: map[string]*pod{}, planner: plan.New(plan.Config{}), hostnames: hostnames.New(hostnames.Config{
 			Wake: func() {}, Log: slog.New(slog.DiscardHandler),
 			Lookup: func(context.Context, string, string) ([]netip.Addr, error) {
-				<-time.After(time.Millisecond)
+				time.Sleep(time.Millisecond)
 				ip = ip.Next()
 				return []netip.Addr{ip}, nil
 			},
@@ -55,7 +55,7 @@ func TestRotatingAddressesRarelyUpdateAPod(t *testing.T) {
 		const minutes = 10
 		updates := 0
 		for range minutes * 60 {
-			<-time.After(time.Second)
+			time.Sleep(time.Second)
 			before := p.egress.resolved
 			if r.resolveEgress(t.Context(), time.Now()); p.egress.resolved != before {
 				updates++
