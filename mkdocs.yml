@@ -81,6 +81,7 @@ nav:
           - guides/migrate.md
       - Mesh:
           - guides/mesh-access.md
+          - guides/mesh-lockdown.md
           - guides/mesh-routes.md
           - guides/mesh-http.md
           - guides/spire.md
@@ -133,6 +134,8 @@ nav:
           - reference/policy-precedence.md
           - reference/empty-fields.md
           - reference/accesspolicy.md
+          - reference/egresspolicy.md
+          - reference/suggest.md
           - reference/gatewayparameters.md
           - reference/meshconfig.md
           - reference/configuration.md

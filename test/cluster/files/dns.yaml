@@ -33,6 +33,10 @@ data:
         loadbalance
         reload 2s
     }
+    # The mesh tests start this server in the place of the last node.
+    outside.test:53 {
+        forward . 198.19.0.19
+    }
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,6 +3,7 @@
 package upgrade_test
 
 import (
+	"aether.io/aether/test/cluster/release"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -161,6 +162,27 @@ func (m strictMesh) denials() map[string]denial {
 		"a caller that the AccessPolicy omits":     m.respondsWith(http.StatusForbidden, m.from("bob"), m.rig.ServiceAddress("shop", "80"), "shop"),
 		"plaintext to a pod with an AccessPolicy":  refused(outsider, m.greeter("shop")),
 		"plaintext to a pod of a strict namespace": refused(outsider, m.greeter("alice")),
+	}
+}
+
+// applyNewRules allows bob one path, in fields that the release does not know. Its controller and its agents
+// must keep denying bob's other requests. check waits until the rule applies, and deletes it.
+func (m strictMesh) applyNewRules() (check func()) {
+	m.t.Helper()
+	must.NoError(m.t, m.current.Install(m.t.Context(), release.CRDRelease, filepath.Join(m.current.Root, "charts/crds")))
+	m.await("the CRD has the new fields", func() error {
+		_, err := m.current.Cluster.Kubectl(m.t.Context(), `{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: paths}, spec: {podSelector: {matchLabels: {app: shop}},
+  rules: [{action: Allow, from: [{namespace: `+meshNamespace+`, serviceAccount: bob}], ports: [8080], http: [{paths: [/public/*]}]}]}}`,
+			"apply", "--server-side", "--namespace="+meshNamespace, "-f", "-")
+		return err
+	})
+	m.rig.Kubectl("wait", "--for=condition=Accepted=False", "accesspolicy/paths", "--timeout="+waitTimeout.String())
+	return func() {
+		m.t.Helper()
+		m.rig.Kubectl("wait", "--for=condition=Accepted", "--for=condition=Applied", "accesspolicy/paths", "--timeout="+waitTimeout.String())
+		public := m.respondsWith(http.StatusOK, m.from("bob"), m.rig.ServiceAddress("shop", "80")+"/public", "shop")
+		m.await("bob reaches the path", func() error { return public.attempt(m.t.Context()) })
+		m.rig.Kubectl("delete", "accesspolicy/paths")
 	}
 }
 

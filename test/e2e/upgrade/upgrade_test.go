@@ -47,8 +47,10 @@ func TestUpgradeFromTheLatestReleaseLosesNoRequest(t *testing.T) {
 	stopDenied := c.keepDenied(mesh.denials())
 	ended("start the traffic")
 
+	checkRules := mesh.applyNewRules()
 	c.upgrade()
 	c.awaitGone(oldPods)
+	checkRules()
 	ended("upgrade")
 
 	c.checkPrograms(c.current, components...)

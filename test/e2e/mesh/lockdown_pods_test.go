@@ -1,0 +1,108 @@
+//go:build cluster
+
+package mesh_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/cluster/network"
+	"aether.io/aether/test/framework/traffic"
+)
+
+// The test follows docs/guides/mesh-lockdown.md under traffic.
+func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
+	r, ca := newRig(t, managed), startOutside(t)
+	r.Gateway("edge", "shop.example.com", "server")
+	r.Deploy(app{Name: "server", Node: clientNode, MilliCPU: 100}, app{Name: "front", Node: clientNode}, app{Name: "backup", Node: serverNode},
+		app{Name: "legacy", Node: serverNode, Labels: mesh.ManagedLabel + `: "false"`})
+	front, backup, outside := r.from("front"), r.from("backup"), resolving(r.from("front"))
+	web, greeting := r.ServiceAddress("server", "80"), r.ServiceAddress("server", "90")
+	r.awaitCaller(front, web, r.identity("front"))
+	r.awaitCaller(backup, web, r.identity("backup"))
+
+	const api = "api.outside.test"
+	pooled, pooledOutside := r.open(backup, greeting), r.open(outside, api+":3306")
+	var flows []*traffic.Flow
+	for _, c := range []traffic.Config{
+		{Dial: front, Address: web, Host: "server", Kinds: append([]traffic.Kind{traffic.Once, traffic.GRPC}, traffic.Kinds...)},
+		{Dial: front, Address: net.JoinHostPort(r.podIP("server"), "8080"), Kinds: []traffic.Kind{traffic.Once}},
+		{Dial: backup, Address: greeting, Kinds: []traffic.Kind{traffic.TCP}},
+		{Address: r.awaitGateway("edge"), Host: "shop.example.com", Kinds: []traffic.Kind{traffic.Once}},
+		{Dial: outside, Address: api + ":80", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
+		{Dial: withTLS(outside, ca, api), Address: api + ":443", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
+		{Dial: outside, Address: api + ":3306", Kinds: []traffic.Kind{traffic.TCP}},
+	} {
+		c.Interval = requestTimeout / 100
+		flows = append(flows, traffic.StartWith(t, c))
+	}
+	plaintext := traffic.StartFrom(t, r.from("legacy"), web, "server", traffic.Fresh)
+
+	suggested := r.Aetherctl("policy", "suggest", "--namespace", r.Namespace, "--duration", "10s")
+	t.Log(suggested)
+	if !strings.Contains(suggested, r.pod("legacy")) || !strings.Contains(suggested, api) || strings.Contains(suggested, "cidrs") {
+		t.Errorf("the output must name the caller without an identity, and the outside host by its name")
+	}
+	apply := func(policies string) {
+		t.Helper()
+		r.Apply(policies)
+		r.Kubectl("wait", "--for=condition=Applied", "accesspolicies,egresspolicies", "--all", waitFlag)
+	}
+	apply(suggested)
+
+	// In audit mode, new calls succeed and are counted.
+	newCaller, newPath := request{dial: backup, address: web}, request{dial: front, address: web, path: "/admin"}
+	newHost := request{dial: withTLS(outside, ca, "other.outside.test"), address: "other.outside.test:443"}
+	for _, q := range []request{newCaller, newPath, newHost} {
+		if _, _, err := q.send(t.Context()); err != nil {
+			t.Errorf("audit mode breaks a request to %s%s: %v", q.address, q.path, err)
+		}
+	}
+	r.awaitMetric("aether_access_audited_total", r.identity("backup"), `"http"`, "} 1\n")
+	r.awaitMetric("aether_access_audited_total", r.identity("front"), "} 1\n")
+	r.awaitMetric("aether_egress_audited_total", r.pod("front"), "other.outside.test", "} 1\n")
+	r.awaitMetric("aether_agent_plaintext_audited_total", r.pod("server"))
+	plaintext.Stop(t)
+
+	apply(strings.ReplaceAll(suggested, "mode: Audit", "mode: Enforce"))
+	r.label(mesh.DefaultAccessLabel + "=deny")
+	r.awaitDenial(newCaller, r.identity("backup"))
+	r.awaitDenial(newPath, "with this request")
+	r.awaitDenial(request{dial: outside, address: "other.outside.test:80"}, "other.outside.test")
+	r.awaitRefusal(r.from("legacy"), web)
+	if _, _, err := newHost.send(t.Context()); err == nil {
+		t.Error("a new outside host is reached")
+	}
+	r.awaitMetric("aether_egress_denied_total", r.pod("front"), "other.outside.test")
+
+	// A forged name leads to the host that has the name, whatever address the client dials.
+	other := network.IPv4.NodeAddress(outsideHosts["other.outside.test"]).String()
+	for _, q := range []request{{dial: withTLS(front, ca, api), address: other + ":443"}, {dial: front, address: other + ":80", host: api}} {
+		if seen, _, err := q.send(t.Context()); err != nil || seen.Backend != api {
+			t.Errorf("a request for %s at %s reaches %q; error %v", api, q.address, seen.Backend, err)
+		}
+	}
+
+	r.Deploy(app{Name: "new", Node: serverNode})
+	r.awaitDenial(request{dial: front, address: r.ServiceAddress("new", "80")}, r.identity("front"))
+	r.Eventually(func(ctx context.Context) string {
+		out, _ := r.AetherctlCommand(ctx, "trace", "http://server."+r.Namespace+"/admin", "--from", "pod/"+r.Namespace+"/"+r.pod("front")).CombinedOutput()
+		if !strings.Contains(string(out), "server-suggested") {
+			return fmt.Sprintf("trace does not name the policy:\n%s", out)
+		}
+		t.Log(string(out))
+		return ""
+	})
+	if top := r.Aetherctl("top", "services", "--once", "--namespace", r.Namespace); !strings.Contains(top, api) {
+		t.Errorf("top does not show the outside host:\n%s", top)
+	}
+	pooled.check(t, "from before the audit")
+	pooledOutside.check(t, "from before the audit")
+	for _, f := range flows {
+		f.Stop(t)
+	}
+}
