@@ -1,4 +1,4 @@
-// Package nameserver is a DNS server for tests that run inside [netns.Main].
+// Package nameserver is a DNS server for tests.
 package nameserver
 
 import (
@@ -13,22 +13,28 @@ import (
 	"aether.io/aether/test/framework/netns"
 )
 
-// Zone is a DNS server in the test's network namespace.
+// Zone is a DNS server.
 type Zone struct {
 	mu      sync.Mutex
 	records map[string][]netip.Addr // by name, without the final dot
 }
 
 // Start makes a new server the only resolver of the processes that the test starts. Their search list
-// resembles that of a pod.
+// resembles that of a pod. The test must run inside [netns.Main].
 func Start(t *testing.T) *Zone {
 	t.Helper()
 	conn, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:53")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = conn.Close() })
 	netns.ReplaceFile(t, "/etc/resolv.conf", "nameserver 127.0.0.1\nsearch svc.test\noptions ndots:5\n")
+	return Serve(t, conn)
+}
+
+// Serve answers the queries on a socket until the test ends.
+func Serve(t *testing.T, conn net.PacketConn) *Zone {
+	t.Helper()
+	t.Cleanup(func() { _ = conn.Close() })
 	z := &Zone{records: map[string][]netip.Addr{}}
 	go func() { // returns when conn is closed
 		for packet := make([]byte, 1500); ; {
