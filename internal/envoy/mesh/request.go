@@ -2,7 +2,6 @@ package mesh
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
@@ -66,7 +65,7 @@ func (m requestMatcher) decide(r *mesh.Rules) *matchv3.Matcher {
 	}
 	if len(requests) > 0 {
 		otherUpgrade := allOf(matches(m.upgrade, regex(`\C+`)), not(matches(m.upgrade, anyCase("websocket"))))
-		only(anyOf(matches(m.method, exact(http.MethodConnect)), otherUpgrade), mesh.Opaque)
+		only(anyOf(matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
 	}
 	if slices.ContainsFunc(requests, func(r mesh.RequestMatch) bool { return len(r.Paths) > 0 }) {
 		only(anyOf(not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath)), mesh.MethodOnly)

@@ -1,7 +1,6 @@
 package mesh
 
 import (
-	"net/http"
 	"slices"
 	"strings"
 )
@@ -136,7 +135,7 @@ const (
 // application has switched protocols.
 func (c Call) Visibility() Visibility {
 	switch {
-	case c.Method == "", c.Method == http.MethodConnect, c.Upgrade != "" && !strings.EqualFold(c.Upgrade, "websocket"):
+	case c.Method == "", c.Method == "CONNECT", c.Upgrade != "" && !strings.EqualFold(c.Upgrade, "websocket"):
 		return Opaque
 	case !IsClearPath(c.Path):
 		return MethodOnly

@@ -3,7 +3,6 @@ package podpolicy
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -57,7 +56,7 @@ func ruleOf(name string, r configv1.AccessPolicyRule, trustDomain string) mesh.R
 // grpcMatch ignores the content type, and for a Deny rule also the HTTP method, because many servers offer the
 // same paths over gRPC-Web and Connect.
 func grpcMatch(g configv1.GRPCAccess, deny bool) mesh.RequestMatch {
-	m, methods := mesh.RequestMatch{Methods: []string{http.MethodPost}}, []string{"{method}"}
+	m, methods := mesh.RequestMatch{Methods: []string{"POST"}}, []string{"{method}"}
 	if deny {
 		m.Methods, methods = nil, []string{"*"}
 	}
