@@ -15,6 +15,9 @@ const egressCapturedComment, egressRefusedComment = "to outside destinations", "
 
 const dnsPort = 53
 
+// unansweredMark is the connection mark of a captured outside connection on which Envoy has sent nothing yet.
+const unansweredMark = returnMark + 1
+
 // egressRules follow all other outbound rules, and so see only the connections that the mesh does not capture.
 func egressRules(want content) []rule {
 	if want.egress == EgressOpen {
@@ -38,7 +41,24 @@ func egressRules(want content) []rule {
 		return append(rules, newRule(egressRefusedComment, syn(), reset()))
 	}
 	for _, port := range mesh.WebPorts() {
-		rules = append(rules, newRule("to outside web servers", toPort(port), redirect(want.slot.Port(mesh.EgressWebPort))))
+		rules = append(rules, newRule("to outside web servers", toPort(port), setConnectionMark(unansweredMark), redirect(want.slot.Port(mesh.EgressWebPort))))
 	}
-	return append(rules, newRule(egressCapturedComment, syn(), redirect(want.slot.Port(mesh.EgressPort))))
+	return append(rules, newRule(egressCapturedComment, syn(), setConnectionMark(unansweredMark), redirect(want.slot.Port(mesh.EgressPort))))
+}
+
+// earlyCloseRules drop the first FIN of a client that closes before Envoy has answered. Envoy discards a connection
+// and its data if the FIN arrives before it has inspected the first bytes. TCP repeats the FIN after about 200 ms.
+func earlyCloseRules(egress Egress) []rule {
+	if egress != EgressCaptured {
+		return nil
+	}
+	unanswered := func(direction, flags byte) []expr.Any {
+		return slices.Concat(
+			is(&expr.Ct{Key: expr.CtKeyMARK, Register: firstWord}, native32(unansweredMark)),
+			is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: firstWord}, []byte{direction}), anyFlag(flags))
+	}
+	return []rule{
+		newRule("first answer from outside", unanswered(directionReply, flagPSH|flagFIN), setConnectionMark(0)),
+		newRule("early close to outside", unanswered(directionOriginal, flagFIN), setConnectionMark(0), drop()),
+	}
 }

@@ -17,6 +17,7 @@ const (
 	fifthWord  = unix.NFT_REG32_04
 
 	flagSYN, flagACK = 0x02, 0x10
+	flagFIN, flagPSH = 0x01, 0x08
 	statusDNAT       = 1 << 5 // IPS_DST_NAT
 )
 
@@ -67,8 +68,15 @@ func syn() []expr.Any { return compareToSYN(expr.CmpOpEq) }
 func notSYN() []expr.Any { return compareToSYN(expr.CmpOpNeq) }
 
 func compareToSYN(op expr.CmpOp) []expr.Any {
+	return compareFlags(flagSYN|flagACK, op, flagSYN)
+}
+
+// anyFlag matches TCP packets with at least one of the flags.
+func anyFlag(flags byte) []expr.Any { return compareFlags(flags, expr.CmpOpNeq, 0) }
+
+func compareFlags(mask byte, op expr.CmpOp, value byte) []expr.Any {
 	flags := &expr.Payload{DestRegister: firstWord, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1}
-	return append(tcp(), flags, masked([]byte{flagSYN | flagACK}), &expr.Cmp{Op: op, Register: firstWord, Data: []byte{flagSYN}})
+	return append(tcp(), flags, masked([]byte{mask}), &expr.Cmp{Op: op, Register: firstWord, Data: []byte{value}})
 }
 
 func portRange(from, to uint16) []expr.Any {
@@ -80,8 +88,13 @@ func notRedirected() []expr.Any {
 }
 
 func accept() []expr.Any { return []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}} }
+func drop() []expr.Any   { return []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}} }
 func reset() []expr.Any  { return []expr.Any{&expr.Reject{Type: unix.NFT_REJECT_TCP_RST}} }
 
 func redirect(port uint16) []expr.Any {
 	return []expr.Any{&expr.Immediate{Register: firstWord, Data: big16(port)}, &expr.Redir{RegisterProtoMin: firstWord}}
+}
+
+func setConnectionMark(mark uint32) []expr.Any {
+	return []expr.Any{&expr.Immediate{Register: firstWord, Data: native32(mark)}, &expr.Ct{Key: expr.CtKeyMARK, Register: firstWord, SourceRegister: true}}
 }

@@ -147,7 +147,7 @@ const strictComment = "strict mode"
 func inboundRules(m mode) []rule {
 	ipv4, ipv6 := family(unix.NFPROTO_IPV4), family(unix.NFPROTO_IPV6)
 	// Every packet passes this chain, but only the first of a connection can be refused.
-	rules := []rule{newRule("open connections", notSYN(), accept())}
+	rules := append(earlyCloseRules(m.egress), newRule("open connections", notSYN(), accept()))
 	// The original destination of a direct connection is the listener itself.
 	for slot := range mesh.Slots {
 		direct := slices.Concat(syn(), portRange(slot.Port(mesh.HTTPPort), slot.Port(mesh.NodePort)), notRedirected(), reset())

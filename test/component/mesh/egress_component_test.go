@@ -349,6 +349,22 @@ func TestEgressAddresses(t *testing.T) {
 	other.Listen(t, fmt.Sprint(":", mesh.EgressPort)) // the port is still the application's
 }
 
+// Clients of Graphite and syslog, for example, close without waiting for an answer.
+func TestEgressDeliversDataBeforeAnEarlyClose(t *testing.T) {
+	r := newEgressRig(t, plan.Config{})
+	l := r.good.Listen(t, ":2003")
+	r.setPolicies(allowing(mesh.Outside{Host: "db.good.test", Port: 2003}), nil)
+	const line = "cart.items 7\n"
+	for _, ip := range slices.Repeat([]netip.Addr{r.good.IP, r.good.IPv6}, 2) {
+		client := r.app.dial(t, at(ip, 2003))
+		client.send(line)
+		must.NoError(t, client.Close())
+		server := accept(t, l)
+		server.receive(line)
+		server.ends()
+	}
+}
+
 func TestEgressTelemetry(t *testing.T) {
 	r := newEgressRig(t, plan.Config{})
 	policy := allowing(mesh.Outside{Host: "api.good.test"})
