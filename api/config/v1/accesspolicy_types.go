@@ -109,7 +109,7 @@ const (
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="self.action != 'Allow' || has(self.from)",message="an Allow rule requires from; use namespace: '*' for all callers"
-// +kubebuilder:validation:XValidation:rule="has(self.ports) || !has(self.http) && !has(self.grpc)",message="http and grpc require ports, because the mesh then parses those ports as HTTP"
+// +kubebuilder:validation:XValidation:rule="has(self.ports) || !has(self.http) && !has(self.grpc)",message="http and grpc require ports, which the mesh then parses as HTTP; list the ports of the pod, not of its Service"
 type AccessPolicyRule struct {
 	// Whether the matching calls are allowed or denied.
 	// +required
@@ -174,7 +174,7 @@ type HTTPAccess struct {
 //
 // +kubebuilder:validation:MinLength=1
 // +kubebuilder:validation:MaxLength=256
-// +kubebuilder:validation:Pattern=`^(/([.]*([-A-Za-z0-9_~!$&()+,=:@]|%[2-9A-Fa-f][0-9A-Fa-f]))+[.]*|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$`
+// +kubebuilder:validation:Pattern=`^(/([.]*([-A-Za-z0-9_~!$&()+,=@]|%[2-9A-Fa-f][0-9A-Fa-f])[.:]*)+|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$`
 type AccessPath string
 
 // GRPCAccess matches calls to one gRPC service.

@@ -315,7 +315,7 @@ type Workload struct {
 	PoliciesUnavailable bool `protobuf:"varint,13,opt,name=policies_unavailable,json=policiesUnavailable,proto3" json:"policies_unavailable,omitempty"`
 	// Replaces access, if grants cannot express the pod's enforced AccessPolicies.
 	Rules *Rules `protobuf:"bytes,14,opt,name=rules,proto3" json:"rules,omitempty"`
-	// The calls that the pod would accept if all of its AccessPolicies were enforced. Absent if it audits nothing.
+	// The calls that audit mode does not report. Absent if it audits nothing.
 	Audit *Rules `protobuf:"bytes,15,opt,name=audit,proto3" json:"audit,omitempty"`
 	// The outside destinations that the pod may reach. Absent if no enforced EgressPolicy selects the pod.
 	Egress *Egress `protobuf:"bytes,16,opt,name=egress,proto3" json:"egress,omitempty"`

@@ -284,7 +284,7 @@ spec:
                                 a request.
                               maxLength: 256
                               minLength: 1
-                              pattern: ^(/([.]*([-A-Za-z0-9_~!$&()+,=:@]|%[2-9A-Fa-f][0-9A-Fa-f]))+[.]*|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$
+                              pattern: ^(/([.]*([-A-Za-z0-9_~!$&()+,=@]|%[2-9A-Fa-f][0-9A-Fa-f])[.:]*)+|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$
                               type: string
                             maxItems: 32
                             minItems: 1
@@ -318,8 +318,8 @@ spec:
                   - message: 'an Allow rule requires from; use namespace: ''*'' for
                       all callers'
                     rule: self.action != 'Allow' || has(self.from)
-                  - message: http and grpc require ports, because the mesh then parses
-                      those ports as HTTP
+                  - message: http and grpc require ports, which the mesh then parses
+                      as HTTP; list the ports of the pod, not of its Service
                     rule: has(self.ports) || !has(self.http) && !has(self.grpc)
                 maxItems: 32
                 type: array

@@ -28,7 +28,7 @@ func decision(d trace.Decision, all bool) []string {
 	}
 	lines := []string{strings.ToLower(string(d.Verdict)) + ": " + call, "  " + ruling(d.Ruling)}
 	if a := d.Audit; a != nil {
-		lines = append(lines, "  "+strings.ToLower(string(a.Verdict))+" without audit mode: "+ruling(*a))
+		lines = append(lines, "  "+strings.ToLower(string(a.Verdict))+" by the audited policies: "+ruling(*a))
 	}
 	for i, c := range d.Candidates {
 		if i == maxRules && !all {

@@ -83,9 +83,11 @@ func decided(key, result string, orUndecided bool) *accesslogv3.AccessLogFilter 
 // denialReply replaces the body of a denial with one that names the caller and the port. The filter sets
 // its metadata only after the reply. Envoy's only other 403 is for CONNECT, which has no path.
 func (p Pod) denialReply() *hcmv3.ResponseMapper {
-	text := "no AccessPolicy in namespace " + p.Namespace + " allows " + p.caller().identity + " to call port " + p.caller().port + " of this " +
-		"%CEL(response.code_details.endsWith('[" + NoRule + "]') ? 'pod' : response.code_details.endsWith('[" + OtherRequests + "]') ? " +
-		"'pod with this request' : 'pod, because a Deny rule matches the call')%"
+	decidedBy := func(rule string) string { return "response.code_details.endsWith('[" + rule + "]')" }
+	byNoRule := decidedBy(NoRule) + " || " + decidedBy(OtherRequests)
+	text := celFormat(choose(byNoRule, "'no'", "'a Deny rule of an'")) + " AccessPolicy in namespace " + p.Namespace + " " +
+		celFormat(choose(byNoRule, "'allows'", "'forbids'")) + " " + p.caller().identity + " to call port " + p.caller().port + " of this " +
+		celFormat(choose(decidedBy(NoRule), "'pod'", "'pod with this request'"))
 	denial := all(status(accesslogv3.ComparisonFilter_EQ, 403, "aether.local_reply.denied"), headerMatches(":path", ".+"))
 	return &hcmv3.ResponseMapper{Filter: denial, BodyFormatOverride: &corev3.SubstitutionFormatString{
 		Format: &corev3.SubstitutionFormatString_TextFormatSource{TextFormatSource: wire.Text(text)},

@@ -21,7 +21,7 @@ const (
 
 var (
 	hasWildcard = regexp.MustCompile(`/(\*|\{[^/]*\})(/|$)`)
-	literal     = regexp.MustCompile(`^([-A-Za-z0-9._~!$&()+,=:@]|%[2-9A-Fa-f][0-9A-Fa-f])+$`)
+	literal     = regexp.MustCompile(`^(\.*([-A-Za-z0-9_~!$&()+,=@]|%[2-9A-Fa-f][0-9A-Fa-f])[.:]*)+$`)
 	oneSegment  = regexp.MustCompile(`^` + mesh.PathPattern("/"+anySegment).Expression(false) + `$`)
 	// Numbers, dates, long numbers inside a name, UUIDs, long hashes and email addresses.
 	identifier = regexp.MustCompile(`(?i)^[0-9][-0-9.:_]*$|[0-9]{5}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-|[0-9a-f]{16}|.(@|%40).+\.`)

@@ -70,7 +70,7 @@ func anyIncludes(streams []Stream, o Stream) bool {
 type Access struct {
 	Restricted bool   `json:"restricted,omitempty"` // Rules is not nil
 	Rules      *Rules `json:"rules,omitempty"`      // the enforced policies
-	Audit      *Rules `json:"audit,omitempty"`      // all policies, if some are in audit mode
+	Audit      *Rules `json:"audit,omitempty"`      // what audit mode checks, if a policy is in that mode
 
 	// Grants admit new TCP connections. The audited ones come last.
 	Grants []Stream `json:"grants,omitempty"`
@@ -121,9 +121,22 @@ func newAccess(enforced, audit *Rules) *Access {
 		}
 		return a
 	}
+	var parts []Stream
 	for _, s := range audit.streams() {
 		if anyIncludes(allowed, s) {
 			a.Grants = append(a.Grants, s)
+			continue
+		}
+		for _, e := range allowed { // an audited rule must open nothing
+			both, overlap := s.intersect(e.Grant)
+			if part, remains := without(both, slices.Concat(s.Except, e.Except)); overlap && remains {
+				parts = append(parts, part)
+			}
+		}
+	}
+	for _, part := range parts {
+		if !anyIncludes(a.Grants, part) {
+			a.Grants = append(a.Grants, part)
 		}
 	}
 	granted := a.Grants

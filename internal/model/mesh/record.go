@@ -13,8 +13,8 @@ import (
 
 // Policies holds the parts of a Workload record that come from the pod's policies.
 type Policies struct {
-	Rules, Audit        *Rules  // the enforced AccessPolicies, and all of them if some are in audit mode
-	Egress, EgressAudit *Egress // the same for EgressPolicies
+	Rules, Audit        *Rules  // the enforced AccessPolicies, and what audit mode checks
+	Egress, EgressAudit *Egress // the enforced EgressPolicies, and all of them if some are in audit mode
 }
 
 // Encode sets the fields of a record. An agent of 0.2.0 reads only the field access, which allows no more than Rules.

@@ -87,20 +87,24 @@ func (r *Rules) streams() (streams []Stream) {
 		denied = append(denied, rule.Grants()...)
 	}
 	for _, g := range r.Grants {
-		if anyCovers(denied, g) {
-			continue
+		if s, remains := without(g, denied); remains {
+			streams = append(streams, s)
 		}
-		s := Stream{Grant: g}
-		for _, d := range denied {
-			if both, overlap := d.intersect(g); overlap {
-				s.Except = append(s.Except, both)
-			}
-		}
-		slices.SortFunc(s.Except, Grant.Compare)
-		s.Except = slices.Compact(s.Except)
-		streams = append(streams, s)
 	}
 	return streams
+}
+
+// without returns the stream for a grant less the denied calls, or false if none is left.
+func without(g Grant, denied []Grant) (Stream, bool) {
+	s := Stream{Grant: g}
+	for _, d := range denied {
+		if both, overlap := d.intersect(g); overlap {
+			s.Except = append(s.Except, both)
+		}
+	}
+	slices.SortFunc(s.Except, Grant.Compare)
+	s.Except = slices.Compact(s.Except)
+	return s, !anyCovers(denied, g)
 }
 
 // Unconditional returns the grants that no Deny rule limits. They are all that an agent of 0.2.0 can enforce.

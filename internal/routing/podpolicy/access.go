@@ -86,9 +86,23 @@ func SumAccess(policies []Policy, byDefault mesh.DefaultAccess, trustDomain stri
 			policies = append(slices.Clip(policies), Policy{Isolates: true, Audit: a.ByDefault == mesh.DefaultAudit})
 		}
 	}
-	enforced, all := byMode(policies)
-	a.Rules, a.Audit = a.sum(enforced, trustDomain), a.sum(all, trustDomain)
+	enforced, _ := byMode(policies)
+	a.Rules, a.Audit = a.sum(enforced, trustDomain), a.sum(UnderAudit(policies), trustDomain)
 	return a
+}
+
+// UnderAudit returns the AccessPolicies of a pod as audit mode checks them, or nil if none is in that mode. Audited
+// Allow rules replace the enforced ones. Otherwise a narrower successor of a policy could not be tried.
+func UnderAudit(policies []Policy) []Policy {
+	_, all := byMode(policies)
+	if slices.ContainsFunc(all, func(p Policy) bool { return p.Audit && p.Isolates }) {
+		for i := range all {
+			if !all[i].Audit {
+				all[i].Allow, all[i].Isolates = nil, false
+			}
+		}
+	}
+	return all
 }
 
 func isolates(p Policy) bool { return p.Isolates }

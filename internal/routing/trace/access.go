@@ -79,7 +79,11 @@ func (a *attempt) decideAccess(in delivery, p pod, port uint32) {
 		a.decidePlaintext(&d, in.plaintext, s, sum, byDefault)
 	} else {
 		if d.Ruling = a.accessRuling(s.enforced(), sum.Rules, in.call, sum.ByDefault, byDefault); sum.Audit != nil {
-			d.withAudit(a.accessRuling(s, sum.Audit, in.call, sum.ByDefault, byDefault))
+			audited := s
+			if list := podpolicy.UnderAudit(s.list); list != nil { // otherwise the default audits
+				audited.list = list
+			}
+			d.withAudit(a.accessRuling(audited, sum.Audit, in.call, sum.ByDefault, byDefault))
 		}
 		d.Candidates = append(a.invalidCandidates(s, d), a.accessCandidates(s, d, in.call)...)
 	}

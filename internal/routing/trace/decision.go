@@ -66,7 +66,7 @@ type Ruling struct {
 	Message string  `json:"message"`
 }
 
-// withAudit adds the ruling of all policies, including those in audit mode.
+// withAudit adds the ruling of audit mode.
 func (d *Decision) withAudit(all Ruling) {
 	if all.Verdict == d.Verdict {
 		return

@@ -153,7 +153,7 @@ func (t *tracer) gateways(name string) ([]translate.GatewayView, error) {
 	}
 	switch {
 	case len(all) == 0:
-		return nil, errors.New(`found no valid Gateway that Aether manages; include the Gateway, and check it with "aetherctl analyze"`)
+		return nil, errors.New(`found no valid Gateway that Aether manages; include the Gateway, and check it with "aetherctl analyze"; for a call in the mesh, add --from`)
 	case len(selected) > 0:
 		return selected, nil
 	case name != "":

@@ -43,8 +43,8 @@ func describePattern(pattern string) string {
 		{`^[A-Za-z_][A-Za-z0-9_]*([.][A-Za-z_][A-Za-z0-9_]*)*$`, "a gRPC service with its package, such as shop.v1.Cart"},
 		{`^[A-Z][-A-Z_]*$`, "an HTTP method in upper case, such as GET"},
 		{
-			`^(/([.]*([-A-Za-z0-9_~!$&()+,=:@]|%[2-9A-Fa-f][0-9A-Fa-f]))+[.]*|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$`,
-			"a percent-encoded path such as /a, /a/{id} or /a/*, without a query, an empty or dot segment, or any other *",
+			`^(/([.]*([-A-Za-z0-9_~!$&()+,=@]|%[2-9A-Fa-f][0-9A-Fa-f])[.:]*)+|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$`,
+			"a percent-encoded path such as /a, /a/{id} or /a/*, without a query, any other *, or a segment that is empty, only dots or like :id",
 		},
 
 		{`^[A-Za-z0-9!#$%&'*+\-.^_\x60|~]+$`, "one name such as X-Request-Id, without spaces, colons or commas"},

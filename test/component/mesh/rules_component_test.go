@@ -51,14 +51,16 @@ func TestRequestRules(t *testing.T) {
 		r.applyYAML(to, `{rules: [{action: Allow, from: [{namespace: web}], ports: [8080],
   http: [{methods: [GET], paths: [/files/*, "/users/{id}"]}], grpc: [{service: shop.Cart, methods: [Add]}]}]}`,
 			`{rules: [{action: Deny, ports: [8080], http: [{paths: [/files/secret/*]}]}]}`)
-		const denied = "no AccessPolicy in namespace shop allows spiffe://example.org/ns/web/sa/front to call port 8080 of this pod"
+		const call = " spiffe://example.org/ns/web/sa/front to call port 8080 of this pod with this request"
 		for _, address := range []string{cart.address, to.address(echoPort)} {
 			c := front.client(t, false)
 			for _, path := range []string{"/files", "/files/a%2Fb//c;v=1", "/files/100%25%20sure.txt", "/files/.hidden/...", "/users/a%40b.example?next=/../x"} {
 				c.get(address + path)
 			}
-			for path, suffix := range map[string]string{"/users/7/keys": " with this request", "/files/SECRET;x/": ", because a Deny rule matches the call"} {
-				if got := c.expect(http.StatusForbidden, http.MethodGet, address+path, ""); got.body != denied+suffix {
+			for path, cause := range map[string]string{
+				"/users/7/keys": "no AccessPolicy in namespace shop allows", "/files/SECRET;x/": "a Deny rule of an AccessPolicy in namespace shop forbids",
+			} {
+				if got := c.expect(http.StatusForbidden, http.MethodGet, address+path, ""); got.body != cause+call {
 					t.Errorf("%s: body %q", path, got.body)
 				}
 			}
@@ -134,10 +136,7 @@ func TestAuditModeReportsAndEnforcingKeepsAllowedConnections(t *testing.T) {
 	c.expect(http.StatusOK, http.MethodDelete, to.address(echoPort)+"/7?secret", "")
 	allowed, audited := api.connect(t, to.address(dbPort), listener), other.connect(t, to.address(dbPort), listener)
 	audited.works()
-	counted := func(from *pod, protocol string) string {
-		return strings.Replace(denials(from, to, protocol, 1), "denied_total", "audited_total", 1)
-	}
-	r.awaitMetric("aether_access", counted(api, "http"), counted(other, "tcp"))
+	r.awaitMetric("aether_access", audits(api, to, "http"), audits(other, to, "tcp"))
 	want := []string{api.identity + " 8080 denied /7 p0/rules[2]", other.identity + " 3306 denied <nil> <nil>"}
 	wait.For(t, "the audited calls are logged", func() error {
 		var got []string
@@ -155,4 +154,28 @@ func TestAuditModeReportsAndEnforcingKeepsAllowedConnections(t *testing.T) {
 	audited.isCut()
 	allowed.works()
 	oldest.works()
+}
+
+func TestANarrowerPolicyIsAuditedBesideAnEnforcedOne(t *testing.T) {
+	r := newRig(t, plan.Config{})
+	api, other, to := r.pod("web", "api"), r.pod("shop", "other"), r.pod("shop", "db")
+	listener := to.Listen(t, ":3306")
+	to.Listen(t, ":3307")
+	to.serve(t, echoPort)
+	r.applyYAML(to, `{allow: [{from: [{namespace: "*"}], ports: [3306, 8080]}]}`, `{mode: Audit, rules: [{action: Allow, from: [{namespace: web}]}]}`)
+	api.connect(t, to.address(dbPort), listener).works()
+	api.dial(t, to.address(dbPort+1)).ends()
+	other.connect(t, to.address(dbPort), listener).works()
+	web := r.service("web", isHTTP, to.endpoint(echoPort))
+	r.sync()
+	api.client(t, false).get(web.address)
+	other.client(t, false).get(web.address)
+	r.awaitMetric("aether_access", audits(other, to, "tcp"), audits(other, to, "http"), denials(api, to, "tcp", 1))
+	if page := must.Get(r.plane.Admin(t.Context(), "/stats/prometheus?filter=audited_total"))(t); strings.Contains(page, api.identity) {
+		t.Errorf("a call that both policies allow is reported:\n%s", page)
+	}
+}
+
+func audits(from, to *pod, protocol string) string {
+	return strings.Replace(denials(from, to, protocol, 1), "denied_total", "audited_total", 1)
 }
