@@ -46,8 +46,8 @@ controller's routing logic on the objects in the given files, or in a cluster if
 files. Objects are loaded as in "aetherctl analyze".
 
 The URL's scheme (http, https, tls, tcp or udp) and port select the listeners. As with curl, a
-Host header replaces the URL's host, but not the TLS server name. For a gRPC call, use the path
-/SERVICE/METHOD.
+Host header replaces the URL's host, but not the TLS server name. For a gRPC call, use -X POST
+and the path /SERVICE/METHOD.
 
 With --from, a pod or ServiceAccount sends the request through the mesh. The URL's host is then a
 Service, a cluster IP, a pod IP or a host outside the cluster. The trace names the rule of an

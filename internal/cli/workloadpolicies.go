@@ -48,7 +48,7 @@ func (v *meshView) readPolicies(ctx context.Context, cluster *remote.Installatio
 	}
 	v.policies, v.egress = podPolicies{}, podPolicies{}
 	access, err := cluster.AccessPolicies(ctx, namespace)
-	if err = tolerate(err, "AccessPolicies are unknown, so a permissive pod may be strict: you need permission to list accesspolicies.config.aether.io"); err != nil {
+	if err := tolerate(err, "AccessPolicies are unknown, so a permissive pod may be strict: you need permission to list accesspolicies.config.aether.io"); err != nil {
 		return nil, err
 	}
 	for _, p := range access {

@@ -133,14 +133,14 @@ func (s shape) call(r *rand.Rand) mesh.Call {
 		}
 		c.Path += "/" + segment
 	}
-	switch {
+	switch unusual, kind := odd(), r.IntN(3); {
 	case r.IntN(5) == 0:
 		c.Method, c.Path = "POST", "/pkg."+word()+"/"+word()
-	case odd():
+	case unusual && kind == 0:
 		c.Method = pick(r, "get", "X1", strings.Repeat("A", 40), "CONNECT")
-	case odd():
+	case unusual && kind == 1:
 		c.Upgrade = pick(r, "WebSocket", "SPDY/3.1")
-	case odd() && odd():
+	case unusual && odd():
 		c.Method, c.Path = "", ""
 	}
 	return c
@@ -162,7 +162,7 @@ func TestEnforcedPoliciesAllowEveryCallThatWasSeen(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range c.seeds {
-				r, calls := rand.New(rand.NewPCG(seed, 0)), make([]mesh.Call, c.calls) //nolint:gosec // repeatable input
+				r, calls := rand.New(rand.NewPCG(seed, 0)), make([]mesh.Call, c.calls)
 				for i := range calls {
 					calls[i] = c.call(r)
 				}
@@ -205,7 +205,7 @@ func TestEnforcedPoliciesAllowEveryDestinationThatWasSeen(t *testing.T) {
 		text := suggestFor(observe.Pod{Outside: seen})
 		_, egress := enforce(t, text)
 		for _, o := range seen {
-			if port := uint32(o.Address.Port()); !egress.Allows(o.Address.Addr().String(), port) && (o.Names == nil || !egress.Allows(o.Names[0], port)) {
+			if port := uint32(o.Address.Port()); !egress.Allows(o.Address.Addr().String(), port) && (len(o.Names) == 0 || !egress.Allows(o.Names[0], port)) {
 				t.Fatalf("%+v is denied by\n%s", o, text)
 			}
 		}

@@ -42,7 +42,7 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 		count(t.audited, t.denialStats("audited_total"))
 	}
 	if len(t.streamTags) > 0 {
-		count(logType(connected, false), openStreams(t.streamTags))
+		count(onConnect(true), openStreams(t.streamTags))
 	}
 	if t.inbound {
 		logs = append(logs, t.callLogger(&p))
@@ -54,7 +54,7 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 // atEnd limits a filter to the last entry of a connection, if its proxy also logs when it has connected.
 func (t telemetry) atEnd(filter *accesslogv3.AccessLogFilter) *accesslogv3.AccessLogFilter {
 	if t.tcp && (t.live.caller != nil || t.inbound) {
-		return all(logType(connected, true), filter)
+		return all(onConnect(false), filter)
 	}
 	return filter
 }

@@ -47,7 +47,7 @@ func (t telemetry) callLogger(p *wire.Packer) *accesslogv3.AccessLog {
 	}
 	watched := percent(CallLog+t.key, 0)
 	if t.tcp {
-		return logger(p, "envoy.access_loggers.tcp_grpc", all(logType(connected, false), watched), &grpclogv3.TcpGrpcAccessLogConfig{CommonConfig: common})
+		return logger(p, "envoy.access_loggers.tcp_grpc", all(onConnect(true), watched), &grpclogv3.TcpGrpcAccessLogConfig{CommonConfig: common})
 	}
 	common.CustomTags = []*tracingv3.CustomTag{
 		value(CallDestination, "%FILTER_STATE(envoy.network.transport_socket.original_dst_address:PLAIN)%"),

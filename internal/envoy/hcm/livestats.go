@@ -113,11 +113,11 @@ func (l liveTags) connectionLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
 	flow := append(l.security(), l.caller, tag(TagCluster, "%UPSTREAM_CLUSTER%"), tag(TagPeer, "%UPSTREAM_PEER_URI_SAN%"))
 	flow = append(flow, l.outside...)
 	return []*accesslogv3.AccessLog{
-		liveLogger(p, all(percent(LiveStats, 0), anyOf(logType(connected, false), neverConnected())), &statsv3.Config{Counters: []*statsv3.Config_Counter{{
+		liveLogger(p, all(percent(LiveStats, 0), anyOf(onConnect(true), neverConnected())), &statsv3.Config{Counters: []*statsv3.Config_Counter{{
 			Stat:       &statsv3.Config_Stat{Name: LiveConnects, Tags: slices.Concat(flow, []*statsv3.Config_Tag{tag(TagEvent, "%ACCESS_LOG_TYPE%")})},
 			ValueFixed: wrapperspb.UInt64(1),
 		}}}),
-		liveLogger(p, logType(connected, false), openGauge(LiveOpen, flow)),
+		liveLogger(p, onConnect(true), openGauge(LiveOpen, flow)),
 	}
 }
 
@@ -147,9 +147,9 @@ func (l liveTags) loggers(p *wire.Packer, tcp bool) []*accesslogv3.AccessLog {
 	return l.requestLoggers(p)
 }
 
-// logType selects the log entries of one type, or with exclude those of all other types.
-func logType(t logv3.AccessLogType, exclude bool) *accesslogv3.AccessLogFilter {
+// onConnect selects the entry that a TCP proxy logs when it has connected, or with false all other entries.
+func onConnect(selected bool) *accesslogv3.AccessLogFilter {
 	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_LogTypeFilter{
-		LogTypeFilter: &accesslogv3.LogTypeFilter{Types: []logv3.AccessLogType{t}, Exclude: exclude},
+		LogTypeFilter: &accesslogv3.LogTypeFilter{Types: []logv3.AccessLogType{connected}, Exclude: !selected},
 	}}
 }

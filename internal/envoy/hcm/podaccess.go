@@ -118,7 +118,7 @@ func (p Pod) addAccess(t *telemetry) {
 	}
 	if p.Audited { // a pooled connection may stay open for the whole audit
 		add("access_audit", Denied)
-		t.audited = logType(connected, false)
+		t.audited = onConnect(true)
 	}
 	if p.Chain != "" {
 		t.streamTags = []*statsv3.Config_Tag{

@@ -111,9 +111,9 @@ func (p Pod) addEgress(t *telemetry) {
 		t.live.plain = tag(TagPlain, "%UPSTREAM_PROTOCOL%")
 	case p.Audited: // a pooled connection may stay open for the whole audit
 		t.add("egress_audit", "aether.egress_audit", Denied)
-		t.audited = anyOf(logType(connected, false), neverConnected())
+		t.audited = anyOf(onConnect(true), neverConnected())
 	case p.Decision == Denied:
-		t.denied = logType(connected, true)
+		t.denied = onConnect(false)
 	}
 	if decision != "" {
 		t.add("egress_policy", "aether.egress_policy", decision)
@@ -123,5 +123,5 @@ func (p Pod) addEgress(t *telemetry) {
 		tag("source_namespace", p.Namespace), tag("source_pod", p.Name), tag("destination_host", egressHost), tag("destination_port", egressPort),
 	}
 	t.podTags = append(slices.Clone(tags), tag("cluster", "%UPSTREAM_CLUSTER%"))
-	t.denialPrefix, t.denialTags = EgressStatsPrefix, append(tags, tag("protocol", protocol))
+	t.denialPrefix, t.denialTags = EgressStatsPrefix, append(slices.Clone(tags), tag("protocol", protocol))
 }

@@ -105,7 +105,7 @@ func at(ip netip.Addr, port uint16) string { return netip.AddrPortFrom(ip, port)
 
 // dialTLS starts TLS with any SNI.
 func (r *egressRig) dialTLS(address, name string) (stream, error) {
-	conn := tls.Client(r.app.dial(r.t, address).Conn, &tls.Config{ServerName: name, InsecureSkipVerify: true}) //nolint:gosec // the response names the server
+	conn := tls.Client(r.app.dial(r.t, address).Conn, &tls.Config{ServerName: name, InsecureSkipVerify: true})
 	return newStream(r.t, conn), conn.HandshakeContext(r.t.Context())
 }
 
@@ -124,10 +124,10 @@ func ask(s stream, host string) string {
 func (r *egressRig) overTLS(address, name string) string {
 	r.t.Helper()
 	s, err := r.dialTLS(address, name)
-	defer s.Close()
 	if err != nil {
 		return "closed"
 	}
+	defer s.Close()
 	return ask(s, "any")
 }
 

@@ -3,9 +3,11 @@
 package mesh_test
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
+	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -89,8 +91,13 @@ func ruleVariants() []variant {
 	wholePort := variant{name: "with a rule for the whole port", policy: func(caller *pod) configv1.AccessPolicySpec {
 		return configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{From: []configv1.AccessSource{{Namespace: caller.namespace}}, Ports: []int32{echoPort}}}}
 	}}
+	idle := without("the idle loggers of audit mode and suggest", each(func(m *manager) {
+		m.AccessLog = slices.DeleteFunc(m.AccessLog, func(l *accesslogv3.AccessLog) bool {
+			return l.GetName() == "envoy.access_loggers.http_grpc" || bytes.Contains(l.GetTypedConfig().GetValue(), []byte("audited_total"))
+		})
+	}))
 	return []variant{
-		wholePort, with("with 20 Allow rules", "", 0, 20), with("with 10 Deny and 10 Allow rules", "", 10, 10), with("with 20 Allow rules in audit mode", configv1.PolicyModeAudit, 0, 20),
+		idle, wholePort, with("with 20 Allow rules", "", 0, 20), with("with 10 Deny and 10 Allow rules", "", 10, 10), with("with 20 Allow rules in audit mode", configv1.PolicyModeAudit, 0, 20),
 	}
 }
 

@@ -52,7 +52,9 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 		r.Apply(policies)
 		r.Kubectl("wait", "--for=condition=Applied", "accesspolicies,egresspolicies", "--all", waitFlag)
 	}
+	unseen := r.open(front, r.ServiceAddress("backup", "90"))
 	apply(suggested)
+	unseen.check(t, "in audit mode")
 
 	// In audit mode, new calls succeed and are counted.
 	newCaller, newPath := request{dial: backup, address: web}, request{dial: front, address: web, path: "/admin"}
@@ -70,6 +72,9 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 
 	apply(strings.ReplaceAll(suggested, "mode: Audit", "mode: Enforce"))
 	r.label(mesh.DefaultAccessLabel + "=deny")
+	if unseen.Echo("after enforcement") == nil {
+		t.Error("a connection that no policy allows continues")
+	}
 	r.awaitDenial(newCaller, r.identity("backup"))
 	r.awaitDenial(newPath, "with this request")
 	r.awaitDenial(request{dial: outside, address: "other.outside.test:80"}, "other.outside.test")

@@ -3,7 +3,6 @@
 package upgrade_test
 
 import (
-	"aether.io/aether/test/cluster/release"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -14,6 +13,7 @@ import (
 	"strings"
 
 	"aether.io/aether/test/cluster/network"
+	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
