@@ -20,6 +20,9 @@ import (
 // This file translates [mesh.Rules.Decide] for HTTP requests. The rules are in the pod's route scope, so a change
 // applies to the next request and closes no connection.
 
+// plainPath matches only clear paths, and most of those in use. It saves one regular expression per request.
+const plainPath = `(?:/[-\w~][-\w.~:@]*)+/?`
+
 // requestRules returns the settings of the filter that checks the pod's requests.
 func (p Pod) requestRules(b *builder) wire.Message {
 	if p.Access == nil || p.Access.Rules == nil && p.Access.Audit == nil {
@@ -68,7 +71,7 @@ func (m requestMatcher) decide(r *mesh.Rules) *matchv3.Matcher {
 		only(anyOf(matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
 	}
 	if slices.ContainsFunc(requests, func(r mesh.RequestMatch) bool { return len(r.Paths) > 0 }) {
-		only(anyOf(not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath)), mesh.MethodOnly)
+		only(allOf(not(m.hasPath(plainPath)), anyOf(not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath))), mesh.MethodOnly)
 	}
 	return m.orDeny(append(entries, m.entries(r, mesh.Visible)...))
 }

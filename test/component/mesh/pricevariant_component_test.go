@@ -97,7 +97,8 @@ func ruleVariants() []variant {
 		})
 	}))
 	return []variant{
-		idle, wholePort, with("with 20 Allow rules", "", 0, 20), with("with 10 Deny and 10 Allow rules", "", 10, 10), with("with 20 Allow rules in audit mode", configv1.PolicyModeAudit, 0, 20),
+		idle, wholePort, with("with 1 Allow rule", "", 0, 1),
+		with("with 20 Allow rules", "", 0, 20), with("with 10 Deny and 10 Allow rules", "", 10, 10), with("with 20 Allow rules in audit mode", configv1.PolicyModeAudit, 0, 20),
 	}
 }
 
