@@ -503,7 +503,7 @@ rules:
     resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies, gatewayparameters, ingressparameters, meshconfigs]
+    resources: [accesspolicies, egresspolicies, gatewayparameters, ingressparameters, meshconfigs]
     verbs: [get, list, watch]
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]
@@ -513,7 +513,7 @@ rules:
     resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies/status, meshconfigs/status]
+    resources: [accesspolicies/status, egresspolicies/status, meshconfigs/status]
     verbs: [update]
   - apiGroups: [networking.k8s.io]
     resources: [ingresses/status]
@@ -1309,6 +1309,7 @@ spec:
             - --shared-proxy-listeners=2000
             - --shared-proxy-certificates=4000
             - --mesh-memory=1610612736
+            - --mesh-default-access=allow
             - --mesh-http=on-demand
             - --mesh-excluded-runtime-classes=sandbox,vm
             - --proxy-overlap=5m

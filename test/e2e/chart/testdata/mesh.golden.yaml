@@ -392,7 +392,7 @@ rules:
     resources: [gateways, listenersets, referencegrants]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies, gatewayparameters, ingressparameters, meshconfigs]
+    resources: [accesspolicies, egresspolicies, gatewayparameters, ingressparameters, meshconfigs]
     verbs: [get, list, watch]
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]
@@ -402,7 +402,7 @@ rules:
     resources: [gateways/status, listenersets/status]
     verbs: [update]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies/status, meshconfigs/status]
+    resources: [accesspolicies/status, egresspolicies/status, meshconfigs/status]
     verbs: [update]
   - apiGroups: [networking.k8s.io]
     resources: [ingresses/status]
@@ -1032,6 +1032,7 @@ spec:
             - --shared-proxy-listeners=2000
             - --shared-proxy-certificates=4000
             - --mesh-memory=402653184
+            - --mesh-default-access=allow
             - --mesh-http=declared
             - --mesh-excluded-runtime-classes=gvisor,runsc,kata,kata-qemu,kata-clh,kata-cloud-hypervisor,kata-fc,kata-dragonball,kata-remote,kata-vm-isolation,kata-mshv-vm-isolation,kata-cc-isolation
             - --proxy-overlap=5m
