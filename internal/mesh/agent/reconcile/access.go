@@ -25,7 +25,7 @@ func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies)
 	case old.Restricted && w.GetPoliciesUnavailable() && (next.Rules == nil || w.GetDefaultDeny()):
 		log.Warn("the AccessPolicy CRD is not available, so the pod keeps its last known policies; install the CRD")
 		next.Rules, next.Audit = old.Rules, old.Audit
-	case old.Restricted && !w.GetKnowsRules() && p.NewerPolicies:
+	case old.Restricted && !w.GetKnowsRules() && p.NewerPolicies && w.GetExclusion() == "":
 		log.Warn("the controller is too old for the pod's policies, so the pod keeps its Deny rules and its default")
 		next.Rules = withDenials(next.Rules, old.Rules)
 	case old.Restricted && next.Rules == nil:
