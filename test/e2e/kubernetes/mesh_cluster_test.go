@@ -223,7 +223,7 @@ func TestControllerServesAgents(t *testing.T) {
 	idle.watch(node3)() // a node without meshed pods gets the trust bundle
 
 	cart := r.podRef("shop", "cart")
-	record := &meshv1.Workload{Uid: cart.Uid, Namespace: "shop", Name: "cart", Identity: "spiffe://cluster.local/ns/shop/sa/cart", ProbePorts: []uint32{8081}}
+	record := &meshv1.Workload{Uid: cart.Uid, Namespace: "shop", Name: "cart", Identity: "spiffe://cluster.local/ns/shop/sa/cart", ProbePorts: []uint32{8081}, KnowsRules: true}
 	wantNode(record)
 	wantMesh(&meshv1.Settings{ManagedNamespaces: []string{"shop"}}, &meshv1.Telemetry{Namespace: "shop", EmitStatsPod: true, AccessLogSuccessSampleRate: 100, TraceSampleRate: 0.1})
 	r.eventually("the MeshConfig counts each agent once", func(context.Context) bool {
@@ -237,7 +237,7 @@ func TestControllerServesAgents(t *testing.T) {
 	wantNode(record)
 
 	r.kubectl("", "create", "configmap", "-n", namespace, meshmodel.RemovalConfigMap)
-	record.Exclusion = string(meshmodel.MeshRemoval)
+	record.Exclusion, record.KnowsRules = string(meshmodel.MeshRemoval), false
 	wantNode(record)
 	wantMesh(&meshv1.Settings{})
 	r.wantCode("enrolling during removal", agent.report(cart, true, meshmodel.ReasonEnrolled, ""), codes.FailedPrecondition)
@@ -249,7 +249,7 @@ func TestControllerServesAgents(t *testing.T) {
 
 	r.kubectl("", "delete", "configmap", "-n", namespace, meshmodel.RemovalConfigMap)
 	r.kubectl("", "delete", "pod", "-n", "shop", "cart", "--wait=false")
-	record.Exclusion, record.Enrollment, record.Terminating = "", nil, true
+	record.Exclusion, record.Enrollment, record.Terminating, record.KnowsRules = "", nil, true, true
 	wantNode(record)
 	setStatus("shop", "cart", `{"phase":"Succeeded"}`)
 	wantNode()
