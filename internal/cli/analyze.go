@@ -45,7 +45,7 @@ type analysis struct {
 	output string
 
 	withoutPods   bool            // the pods of a cluster are not checked
-	settings      remote.Settings // of the cluster; zero if unknown
+	settings      remote.Settings // the cluster's settings; zero if unknown
 	withoutAether bool            // the cluster has Ingresses, but lacks Aether's CRDs
 }
 

@@ -135,7 +135,7 @@ func TestAnInvalidAccessPolicyOpensNothing(t *testing.T) {
 	web := &meshv1.Grant{Principal: "spiffe://example.org/ns/web/sa/"}
 	for name, c := range map[string]struct {
 		spec, effect string
-		grants       []*meshv1.Grant // of the other policy
+		grants       []*meshv1.Grant // the grants that the other policy keeps
 	}{
 		"a stand-in":                  {`{podSelector: {matchLabels: {app: db}}}`, "allows no caller", []*meshv1.Grant{web}},
 		"an invalid selector":         {`{podSelector: {matchLabels: {app: db, "a b": c}}}`, "allows no caller", []*meshv1.Grant{web}},

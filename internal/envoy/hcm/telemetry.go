@@ -34,7 +34,7 @@ type telemetry struct {
 	audited      *accesslogv3.AccessLogFilter // selects the calls that audit mode would deny; nil if there can be none
 	streamTags   []*statsv3.Config_Tag        // none disables OpenStreams
 	denialTags   []*statsv3.Config_Tag
-	denialPrefix string      // of the metrics; defaults to AccessStatsPrefix
+	denialPrefix string      // name prefix of the denial metrics; defaults to AccessStatsPrefix
 	packer       wire.Packer // has packed the filters above
 }
 

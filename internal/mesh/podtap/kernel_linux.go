@@ -28,7 +28,7 @@ const (
 	// Each Tap in a pod takes a free log group, which also names its table.
 	firstGroup, groups = 18000, 64
 
-	copyBytes   = 2048 // of each packet
+	copyBytes   = 2048 // bytes that the kernel copies from each packet
 	batchTime   = 10   // for which the kernel collects packets, in hundredths of a second
 	bufferBytes = 1 << 20
 	timeout     = 10 * time.Second
@@ -37,7 +37,7 @@ const (
 // kernel holds the two sockets of a Tap.
 type kernel struct {
 	log   *netlink.Conn
-	owner *netlink.Conn // of the table
+	owner *netlink.Conn // owns the table, which the kernel deletes when it closes
 }
 
 func openKernel(pod netns.Namespace, outbound bool) (*kernel, error) {

@@ -24,7 +24,7 @@ type packet struct {
 
 type flow struct {
 	from, to netip.AddrPort
-	sequence uint32 // of a TCP connection's first packet; otherwise 0
+	sequence uint32 // the sequence number of a TCP connection's first packet; otherwise 0
 }
 
 // recent is a set that keeps at least its last maxRecent flows.

@@ -70,7 +70,7 @@ func anyIncludes(streams []Stream, o Stream) bool {
 type Access struct {
 	Restricted bool   `json:"restricted,omitempty"` // Rules is not nil
 	Rules      *Rules `json:"rules,omitempty"`      // the enforced policies
-	Audit      *Rules `json:"audit,omitempty"`      // what audit mode checks, if a policy is in that mode
+	Audit      *Rules `json:"audit,omitempty"`      // the rules that audit mode checks; nil if nothing is audited
 
 	// Grants admit new TCP connections. The audited ones come last.
 	Grants []Stream `json:"grants,omitempty"`

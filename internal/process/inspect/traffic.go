@@ -21,7 +21,7 @@ type Flow struct {
 
 	Service string `json:"service,omitempty"` // empty if no backend was selected
 	Host    string `json:"host,omitempty"`    // the name or address of a destination outside the cluster
-	Port    uint16 `json:"port,omitempty"`    // of the Service or the Host
+	Port    uint16 `json:"port,omitempty"`    // the port of Service or Host
 	Peer    string `json:"peer,omitempty"`    // the ServiceAccount of a pod that was called by its IP
 	TCP     bool   `json:"tcp,omitempty"`
 }

@@ -24,7 +24,7 @@ import (
 
 const (
 	maxWatches = 8
-	maxName    = 64 // of a watch, in bytes
+	maxName    = 64 // longest name of a watch, in bytes
 	// interval is the time between readings of the cluster's addresses during a watch.
 	interval = 2 * time.Second
 )
