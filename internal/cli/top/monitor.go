@@ -6,18 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"sync"
 	"time"
 
 	"aether.io/aether/internal/process/inspect"
-)
-
-// On a cluster each connection is a port-forward, so their number is at most the sum of these limits.
-const (
-	parallelReads   = 16
-	keptConnections = 48 // stay open between polls
 )
 
 // Source is a proxy or an agent.
@@ -28,7 +19,7 @@ type Source interface {
 }
 
 // Monitor holds the recent readings of sources. The zero value has none. It is not safe for concurrent use.
-type Monitor struct{ sources map[string]*source }
+type Monitor struct{ sources Pool[*source] }
 
 type source struct {
 	Source
@@ -38,57 +29,32 @@ type source struct {
 
 // SetSources replaces the sources. One whose name is already known keeps its connection and readings.
 func (m *Monitor) SetSources(byName map[string]Source) {
-	next := make(map[string]*source, len(byName))
+	sources := make(map[string]*source, len(byName))
 	for name, s := range byName {
-		if next[name] = m.sources[name]; next[name] == nil {
-			next[name] = &source{Source: s}
-		}
+		sources[name] = &source{Source: s}
 	}
-	for name, s := range m.sources {
-		if next[name] == nil {
-			s.Close()
-		}
-	}
-	m.sources = next
+	m.sources.Set(sources)
 }
 
 // Close closes all connections.
 func (m *Monitor) Close() { m.SetSources(nil) }
 
-func (m *Monitor) names() []string { return slices.Sorted(maps.Keys(m.sources)) }
-
 // Poll reads each source once. It returns an error only if there are sources and all of them fail.
 func (m *Monitor) Poll(ctx context.Context) error {
-	names := m.names()
-	slots := make(chan struct{}, parallelReads)
-	var reads sync.WaitGroup
-	for n, name := range names {
-		s := m.sources[name]
-		slots <- struct{}{}
-		reads.Go(func() {
-			defer func() { <-slots }()
-			var reading inspect.Traffic
-			if reading, s.err = s.Read(ctx); s.err == nil {
-				s.add(&reading)
-			}
-			if n >= keptConnections {
-				s.Close()
-			}
-		})
-	}
-	reads.Wait()
-	if len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return m.sources[name].err == nil }) {
-		return nil
-	}
-	return fmt.Errorf("no proxy or agent can be read: %s: %w", names[0], m.sources[names[0]].err)
+	return m.sources.Poll(func(s *source) error {
+		var reading inspect.Traffic
+		if reading, s.err = s.Read(ctx); s.err == nil {
+			s.add(&reading)
+		}
+		return s.err
+	})
 }
 
 // Report returns the figures as of the last Poll.
 func (m *Monitor) Report(now time.Time, f Filter) Report {
 	r := Report{Time: now, Incomplete: []Gap{}}
-	sums := tables{routes: table{}, services: table{}, tcp: table{}}
-	for _, name := range m.names() {
-		s := m.sources[name]
+	sums := newTables(f)
+	for name, s := range m.sources.All() {
 		if gap := s.gap(); gap != "" {
 			r.Incomplete = append(r.Incomplete, Gap{Source: name, Message: gap})
 		}
@@ -103,6 +69,10 @@ func (m *Monitor) Report(now time.Time, f Filter) Report {
 	}
 	if !f.NoServices {
 		r.Services, r.TCP = sums.services.requestRows(f), sums.tcp.connectionRows(f)
+		r.Denials = sums.denialRows()
+	}
+	if all := sums.all.requestRows(Filter{}); len(all) > 0 {
+		r.Total = &all[0]
 	}
 	return r
 }

@@ -20,6 +20,9 @@ type Report struct {
 	Routes   []RequestRow    `json:"routes,omitzero"`
 	Services []RequestRow    `json:"services,omitzero"`
 	TCP      []ConnectionRow `json:"tcp,omitzero"`
+	Denials  []DenialRow     `json:"denials,omitzero"`
+	// Total sums the HTTP and gRPC requests in the filter's namespaces. Its Flow is empty. It is nil without requests.
+	Total *RequestRow `json:"total,omitempty"`
 }
 
 // Gap names a source whose traffic the figures omit, wholly or in part.
@@ -47,6 +50,15 @@ type ConnectionRow struct {
 	OpenedPerSecond float64            `json:"openedPerSecond"`
 	FailedPerSecond float64            `json:"failedPerSecond"`
 	Security        []inspect.Security `json:"security"`
+}
+
+// DenialRow counts the requests or TCP connections of a caller that a policy denies. Its Flow has Peer for an
+// AccessPolicy, and Host for an EgressPolicy.
+type DenialRow struct {
+	inspect.Flow
+	Audited   bool    `json:"audited"` // the policy is in audit mode, so the calls were let through
+	Count     uint64  `json:"count"`
+	PerSecond float64 `json:"perSecond"`
 }
 
 // Filter selects the rows of a Report. The zero value selects all.
@@ -97,13 +109,29 @@ func (rows table) add(row inspect.Flow, s inspect.Series, period time.Duration) 
 }
 
 // tables sums the windows of all sources.
-type tables struct{ routes, services, tcp table }
+type tables struct {
+	routes, services, tcp table
+	denied, audited       table
+	all                   table // has one row, for the requests that filter selects
+	filter                Filter
+}
+
+func newTables(f Filter) tables {
+	return tables{routes: table{}, services: table{}, tcp: table{}, denied: table{}, audited: table{}, all: table{}, filter: f}
+}
 
 func (t tables) addWindow(w *window) {
 	period := w.length()
 	for _, step := range w.steps {
 		for _, s := range step.series {
 			t.add(s, period)
+		}
+		for _, s := range step.denials {
+			if s.Audited {
+				t.audited.add(s.Flow, s, period)
+			} else {
+				t.denied.add(s.Flow, s, period)
+			}
 		}
 	}
 	for _, s := range w.last.Series {
@@ -117,6 +145,9 @@ func (t tables) add(s inspect.Series, period time.Duration) {
 	if s.TCP {
 		t.tcp.add(s.Flow, s, period)
 		return
+	}
+	if t.filter.matches(s.Flow) {
+		t.all.add(inspect.Flow{}, s, period)
 	}
 	hasDestination := s.Service != "" || s.Host != ""
 	if hasDestination {
@@ -154,6 +185,23 @@ func (rows table) connectionRows(f Filter) []ConnectionRow {
 	}
 	slices.SortFunc(out, func(a, b ConnectionRow) int {
 		return cmp.Or(cmp.Compare(b.OpenedPerSecond+b.FailedPerSecond, a.OpenedPerSecond+a.FailedPerSecond), cmp.Compare(b.Open, a.Open), compareFlows(a.Flow, b.Flow))
+	})
+	return out
+}
+
+func (t tables) denialRows() []DenialRow {
+	out := []DenialRow{}
+	add := func(rows table, audited bool) {
+		for flow, sum := range rows {
+			if t.filter.matches(flow) {
+				out = append(out, DenialRow{Flow: flow, Audited: audited, Count: sum.succeeded + sum.failed, PerSecond: sum.successes + sum.failures})
+			}
+		}
+	}
+	add(t.denied, false)
+	add(t.audited, true)
+	slices.SortFunc(out, func(a, b DenialRow) int {
+		return cmp.Or(cmp.Compare(b.PerSecond, a.PerSecond), compareFlows(a.Flow, b.Flow), cmp.Compare(a.protocol(), b.protocol()), cmp.Compare(a.mode(), b.mode()))
 	})
 	return out
 }

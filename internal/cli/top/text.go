@@ -41,7 +41,7 @@ func (r Report) lines(limit int) []string {
 	if len(r.Incomplete) > 0 {
 		out = append(out, section(r.Incomplete, limit, []string{"INCOMPLETE", "REASON"}, func(g Gap) []string { return []string{g.Source, g.Message} })...)
 	}
-	if len(r.Routes)+len(r.Services)+len(r.TCP) == 0 {
+	if len(r.Routes)+len(r.Services)+len(r.TCP)+len(r.Denials) == 0 {
 		return append(out, "", "No traffic.")
 	}
 	figures := []string{"RPS", "SUCCESS", "P50", "P99", "SECURITY"}
@@ -51,9 +51,32 @@ func (r Report) lines(limit int) []string {
 	out = append(out, section(r.Services, limit, append([]string{"CALLER", "SERVICE"}, figures...), func(row RequestRow) []string {
 		return append(pair(row.Flow), row.figures()...)
 	})...)
-	return append(out, section(r.TCP, limit, []string{"CALLER", "TCP DESTINATION", "OPEN", "OPENED/S", "FAILED/S", "SECURITY"}, func(row ConnectionRow) []string {
+	out = append(out, section(r.TCP, limit, []string{"CALLER", "TCP DESTINATION", "OPEN", "OPENED/S", "FAILED/S", "SECURITY"}, func(row ConnectionRow) []string {
 		return append(pair(row.Flow), strconv.FormatUint(row.Open, 10), rate(row.OpenedPerSecond), rate(row.FailedPerSecond), securities(row.Security))
 	})...)
+	return append(out, section(r.Denials, limit, []string{"DENIED CALLER", "DESTINATION", "PROTOCOL", "POLICY", "MODE", "DENIED/S"}, DenialRow.cells)...)
+}
+
+func (r DenialRow) cells() []string {
+	cells, policy := pair(r.Flow), "EgressPolicy"
+	if r.Host == "" {
+		cells[1], policy = fmt.Sprintf("%s:%d", r.Peer, r.Port), "AccessPolicy"
+	}
+	return append(cells, r.protocol(), policy, r.mode(), rate(r.PerSecond))
+}
+
+func (r DenialRow) protocol() string {
+	if r.TCP {
+		return "TCP"
+	}
+	return "HTTP"
+}
+
+func (r DenialRow) mode() string {
+	if r.Audited {
+		return "Audit"
+	}
+	return "Enforce"
 }
 
 // section formats a table after an empty line. It escapes the cells, which hold names from users.

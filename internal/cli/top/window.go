@@ -18,8 +18,8 @@ type window struct {
 
 // step holds the series that changed between two readings, with their increases.
 type step struct {
-	length time.Duration
-	series []inspect.Series
+	length          time.Duration
+	series, denials []inspect.Series
 }
 
 // add appends a reading. One from another recording becomes the new baseline, because the time during
@@ -31,17 +31,7 @@ func (w *window) add(now *inspect.Traffic) {
 		w.steps = nil
 		return
 	}
-	before := make(map[uint64]inspect.Series, len(last.Series))
-	for _, s := range last.Series {
-		before[s.ID] = s
-	}
-	next := step{length: now.Elapsed - last.Elapsed}
-	for _, s := range now.Series {
-		if s = increase(before[s.ID], s); s.Count > 0 || len(s.Latency) > 0 {
-			next.series = append(next.series, s)
-		}
-	}
-	w.steps = append(w.steps, next)
+	w.steps = append(w.steps, step{length: now.Elapsed - last.Elapsed, series: increases(last.Series, now.Series), denials: increases(last.Denials, now.Denials)})
 	for w.length()-w.steps[0].length >= MinWindow {
 		w.steps = w.steps[1:]
 	}
@@ -52,6 +42,20 @@ func (w *window) length() (sum time.Duration) {
 		sum += s.length
 	}
 	return sum
+}
+
+// increases returns the series that have gained counts.
+func increases(last, now []inspect.Series) (changed []inspect.Series) {
+	before := make(map[uint64]inspect.Series, len(last))
+	for _, s := range last {
+		before[s.ID] = s
+	}
+	for _, s := range now {
+		if s = increase(before[s.ID], s); s.Count > 0 || len(s.Latency) > 0 {
+			changed = append(changed, s)
+		}
+	}
+	return changed
 }
 
 // increase returns the counts that now has gained. If any has decreased, Envoy has evicted the series

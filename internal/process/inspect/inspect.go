@@ -1,5 +1,5 @@
 // Package inspect implements the server and client of a process's JSON API. It is read-only, except that
-// TrafficPath starts a recording that expires.
+// TrafficPath and RequestsPath start recordings that expire.
 //
 // The API is served on a Unix socket, protected by its file mode, or on a loopback port. Pages must
 // not expose secrets.

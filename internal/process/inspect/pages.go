@@ -26,6 +26,7 @@ const (
 	ConfigPath    = "/v1/config"    // controller: Config
 	ClustersPath  = "/v1/clusters"  // registrar: fleet.Registry
 	TrafficPath   = "/v1/traffic"   // proxy: Traffic; a request also starts or prolongs the recording
+	RequestsPath  = "/v1/requests"  // proxy: Requests; a request with a TapQuery also starts or prolongs a tap
 	MetricsPath   = "/metrics"      // both: Prometheus text
 )
 

@@ -9,6 +9,8 @@ type Traffic struct {
 	Elapsed time.Duration `json:"elapsed"`        // from Since to the reading, on a monotonic clock
 	Full    bool          `json:"full,omitempty"` // Envoy has reached a limit on series, and may omit traffic
 	Series  []Series      `json:"series"`
+	// Denials counts the requests and connections that the policies of this Envoy's pods deny.
+	Denials []Series `json:"denials,omitempty"`
 }
 
 // Flow identifies traffic by its caller, route and destination. Names have the form namespace/name.
@@ -22,7 +24,7 @@ type Flow struct {
 	Service string `json:"service,omitempty"` // empty if no backend was selected
 	Host    string `json:"host,omitempty"`    // the name or address of a destination outside the cluster
 	Port    uint16 `json:"port,omitempty"`    // the port of Service or Host
-	Peer    string `json:"peer,omitempty"`    // the ServiceAccount of a pod that was called by its IP
+	Peer    string `json:"peer,omitempty"`    // the ServiceAccount of a pod that was called by its IP, or that denied a call
 	TCP     bool   `json:"tcp,omitempty"`
 }
 
@@ -41,7 +43,8 @@ type Series struct {
 	Flow
 	ID       uint64   `json:"id,string"` // unique within a recording
 	Security Security `json:"security,omitempty"`
-	Failed   bool     `json:"failed,omitempty"` // Count is a number of failures
+	Failed   bool     `json:"failed,omitempty"`  // Count is a number of failures
+	Audited  bool     `json:"audited,omitempty"` // Count is a number of denials that audit mode let pass
 
 	Count   uint64   `json:"count,omitempty"`   // requests, or TCP connection attempts
 	Open    uint64   `json:"open,omitempty"`    // TCP connections at the time of the reading

@@ -1,0 +1,113 @@
+// Package tap reads and prints the requests of "aetherctl tap". Each proxy and agent filters its own requests, and this
+// package merges them.
+package tap
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/process/inspect"
+)
+
+const (
+	// maxReadingBytes limits a reading. Any user who can create pods can give one a dedicated proxy's labels.
+	maxReadingBytes = 8 << 20
+	// stopTimeout bounds Close. A tap that it does not reach expires.
+	stopTimeout = time.Second
+)
+
+// Filter selects the requests of one route or one Service.
+type Filter = inspect.RequestFilter
+
+// Batch holds the requests that have ended since the last poll.
+type Batch struct {
+	Requests   []inspect.Request `json:"requests"` // oldest first
+	Dropped    uint64            `json:"dropped"`  // matching requests that did not fit in a proxy's buffer
+	Incomplete []top.Gap         `json:"incomplete"`
+}
+
+// Reader reads one tap from a set of proxies and agents. It is not safe for concurrent use.
+type Reader struct {
+	query   inspect.TapQuery
+	sources top.Pool[*source]
+}
+
+type source struct {
+	*inspect.Client
+	cursor  string
+	reading inspect.Requests // result of the last poll, with err
+	err     error
+}
+
+// NewReader returns a Reader without sources.
+func NewReader(f Filter) *Reader {
+	return &Reader{query: inspect.TapQuery{Filter: f, Name: rand.Text()}}
+}
+
+// SetSources replaces the sources. A source whose name is already known keeps its connection and cursor.
+func (r *Reader) SetSources(byName map[string]*inspect.Client) {
+	sources := make(map[string]*source, len(byName))
+	for name, client := range byName {
+		sources[name] = &source{Client: client}
+	}
+	r.sources.Set(sources)
+}
+
+// Poll reads each source once, which starts or prolongs its tap. It returns an error if the filter is invalid or all
+// sources fail. The Batch then lists the failures.
+func (r *Reader) Poll(ctx context.Context) (Batch, error) {
+	b := Batch{Requests: []inspect.Request{}, Incomplete: []top.Gap{}}
+	if err := r.query.Filter.Validate(); err != nil {
+		return b, err
+	}
+	err := r.sources.Poll(func(s *source) error { return s.read(ctx, r.query) })
+	for name, s := range r.sources.All() {
+		if gap := s.gap(); gap != "" {
+			b.Incomplete = append(b.Incomplete, top.Gap{Source: name, Message: gap})
+		}
+		b.Requests, b.Dropped = append(b.Requests, s.reading.Requests...), b.Dropped+s.reading.Dropped
+	}
+	slices.SortStableFunc(b.Requests, func(x, y inspect.Request) int { return x.Time.Compare(y.Time) })
+	return b, err
+}
+
+// Close ends the taps and closes all connections.
+func (r *Reader) Close() {
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	q := r.query
+	q.Stop = true
+	_ = r.sources.Poll(func(s *source) error { // a tap that cannot be stopped expires
+		if s.cursor == "" {
+			return nil
+		}
+		return s.read(ctx, q)
+	})
+	r.sources.Set(nil)
+}
+
+// read keeps the cursor after a failure, so that the next reading repeats the lost one.
+func (s *source) read(ctx context.Context, q inspect.TapQuery) error {
+	var reading inspect.Requests
+	q.Cursor, s.reading = s.cursor, inspect.Requests{}
+	if s.err = s.GetAtMost(ctx, q.Path(), maxReadingBytes, &reading); s.err == nil {
+		s.reading, s.cursor = reading, reading.Cursor
+	}
+	return s.err
+}
+
+// gap returns the reason why the last poll may lack requests of the source, or "".
+func (s *source) gap() string {
+	switch {
+	case errors.Is(s.err, inspect.ErrNoPage):
+		return "runs a version without aetherctl tap; upgrade it"
+	case s.err != nil:
+		return fmt.Sprintf("cannot be read: %.400s", s.err)
+	}
+	return fmt.Sprintf("%.300s", s.reading.Problem)
+}

@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"context"
+
+	"aether.io/aether/internal/cli/tap"
+)
+
+// tapFleet reads a tap from the proxies and agents of an instance. It is not safe for concurrent use.
+type tapFleet struct {
+	instance *instance
+	reader   *tap.Reader
+	pods     dataPlane
+	started  bool
+}
+
+// tap returns a tap that starts with its first poll. The caller must close it.
+func (i *instance) tap(f tap.Filter) *tapFleet {
+	return &tapFleet{instance: i, reader: tap.NewReader(f)}
+}
+
+// poll returns the requests since the last poll. It fails only if the filter is invalid or no source can be read.
+func (f *tapFleet) poll(ctx context.Context) (tap.Batch, error) {
+	if !f.started {
+		if err := f.pods.start(ctx, f.instance, f.reader.SetSources); err != nil {
+			return tap.Batch{}, err
+		}
+		f.started = true
+	}
+	gaps := f.pods.refresh(ctx, f.instance, f.reader.SetSources)
+	batch, err := f.reader.Poll(ctx)
+	batch.Incomplete = append(batch.Incomplete, gaps...)
+	return batch, f.instance.explainProxy(err)
+}
+
+// close ends the tap. It takes at most a second.
+func (f *tapFleet) close() { f.reader.Close() }

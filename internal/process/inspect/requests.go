@@ -1,0 +1,126 @@
+package inspect
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// TapExpiry is how long a tap outlives its last reading.
+const TapExpiry = 30 * time.Second
+
+// Request is an HTTP or gRPC request that has ended. Its texts are printable UTF-8 of bounded length.
+type Request struct {
+	Time time.Time `json:"time"` // the arrival of the first byte
+	Flow
+
+	Method    string `json:"method"`
+	Authority string `json:"authority"`
+	Path      string `json:"path"` // before rewrites; omits the query, the fragment and path parameters
+
+	Status     int      `json:"status"`               // 0 if there was no response
+	GRPCStatus string   `json:"grpcStatus,omitempty"` // such as OK or UNAVAILABLE
+	DurationMs float64  `json:"durationMs"`           // until the end of the response
+	Security   Security `json:"security,omitempty"`
+	Endpoint   string   `json:"endpoint,omitempty"` // the address and port of the last attempt
+	Reason     string   `json:"reason,omitempty"`   // empty if the backend's response was delivered
+	Failed     bool     `json:"failed"`             // as in Series
+}
+
+// Requests is one reading of a tap.
+type Requests struct {
+	Requests []Request `json:"requests"` // in the order in which they were received
+	Cursor   string    `json:"cursor"`   // for the next TapQuery
+	// Dropped is the number of matching requests since the query's cursor that the tap had no space for.
+	Dropped uint64 `json:"dropped,omitempty"`
+	// Problem is the reason why an unknown number of requests may be missing.
+	Problem string `json:"problem,omitempty"`
+}
+
+// RequestFilter selects the requests of one route or one Service.
+type RequestFilter struct {
+	RouteKind string // optional with Route: HTTPRoute, GRPCRoute or Ingress
+	Route     string // namespace/name
+	Service   string // namespace/name
+	Status    string // a list such as "404", "4xx,503" or "failed"; empty selects all
+}
+
+const (
+	failedStatus = "failed"
+	maxStatuses  = 20
+)
+
+var (
+	objectName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?/[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$`)
+	statusTerm = regexp.MustCompile(`^([1-5](\d\d|xx)|0|` + failedStatus + `)$`)
+)
+
+// Validate returns an error that names the invalid field.
+func (f RequestFilter) Validate() error {
+	switch name := f.Route + f.Service; {
+	case (f.Route == "") == (f.Service == ""):
+		return errors.New("select either a route or a Service")
+	case !objectName.MatchString(name):
+		return fmt.Errorf("name %q: must be NAMESPACE/NAME, with the names of a Kubernetes object", name)
+	case f.RouteKind != "" && f.Route == "":
+		return fmt.Errorf("route kind %q: applies only to a route", f.RouteKind)
+	case !slices.Contains([]string{"", "HTTPRoute", "GRPCRoute", "Ingress"}, f.RouteKind):
+		return fmt.Errorf("route kind %q: must be HTTPRoute, GRPCRoute or Ingress", f.RouteKind)
+	case f.Status == "":
+		return nil
+	case strings.Count(f.Status, ",") >= maxStatuses:
+		return fmt.Errorf("status: must have at most %d values", maxStatuses)
+	}
+	for term := range strings.SplitSeq(f.Status, ",") {
+		if !statusTerm.MatchString(strings.TrimSpace(term)) {
+			return fmt.Errorf("status %q: use a code such as 404, a class such as 5xx, 0 for no response, or %s", term, failedStatus)
+		}
+	}
+	return nil
+}
+
+// Matches reports whether a valid filter selects a request.
+func (f RequestFilter) Matches(r *Request) bool {
+	switch {
+	case f.Route != "" && f.Route != r.Route, f.Service != "" && f.Service != r.Service, f.RouteKind != "" && f.RouteKind != r.RouteKind:
+		return false
+	case f.Status == "":
+		return true
+	}
+	code := strconv.Itoa(r.Status)
+	for term := range strings.SplitSeq(f.Status, ",") {
+		if term = strings.TrimSpace(term); term == code || term == code[:1]+"xx" || term == failedStatus && r.Failed {
+			return true
+		}
+	}
+	return false
+}
+
+// TapQuery holds the parameters of RequestsPath.
+type TapQuery struct {
+	Filter RequestFilter
+	Name   string // distinguishes the readers of a process
+	Cursor string // from the last reading; empty at first
+	Stop   bool   // ends the tap
+}
+
+// Path returns the path and query of a reading.
+func (q TapQuery) Path() string {
+	return RequestsPath + "?" + url.Values{
+		"kind": {q.Filter.RouteKind}, "route": {q.Filter.Route}, "service": {q.Filter.Service}, "status": {q.Filter.Status},
+		"tap": {q.Name}, "cursor": {q.Cursor}, "stop": {strconv.FormatBool(q.Stop)},
+	}.Encode()
+}
+
+// ParseTapQuery reverses [TapQuery.Path]. It does not validate the values.
+func ParseTapQuery(v url.Values) TapQuery {
+	return TapQuery{
+		Filter: RequestFilter{RouteKind: v.Get("kind"), Route: v.Get("route"), Service: v.Get("service"), Status: v.Get("status")},
+		Name:   v.Get("tap"), Cursor: v.Get("cursor"), Stop: v.Get("stop") == "true",
+	}
+}
