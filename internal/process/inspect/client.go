@@ -74,6 +74,22 @@ func (c *Client) GetAtMost(ctx context.Context, path string, limit int64, v any)
 	return nil
 }
 
+// GetText returns at most limit bytes of a page that is not JSON, such as MetricsPath.
+func (c *Client) GetText(ctx context.Context, path string, limit int64) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	body, err := c.open(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	text, err := io.ReadAll(io.LimitReader(body, limit))
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	return text, nil
+}
+
 // Event is a journal.Event as a client receives it, with Detail left undecoded.
 type Event struct {
 	Seq     uint64          `json:"seq"`
