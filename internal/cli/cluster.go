@@ -22,11 +22,22 @@ var errNoCluster = errors.New("no kubeconfig found")
 
 // installation returns the cluster installation selected by the flags and the kubeconfig.
 func (t *target) installation() (*remote.Installation, error) {
-	config, current, err := t.client()
+	config, err := t.remoteConfig()
 	if err != nil {
 		return nil, err
 	}
-	return remote.New(remote.Config{Client: config, Namespace: t.release, Context: current})
+	return remote.New(config)
+}
+
+func (t *target) remoteConfig() (remote.Config, error) {
+	config, current, err := t.client()
+	if err != nil {
+		return remote.Config{}, err
+	}
+	if t.forBundle {
+		config.QPS, config.WarningHandler = -1, rest.NoWarnings{} // parallelQueries limits the load
+	}
+	return remote.Config{Client: config, Namespace: t.release, Context: current, WithoutCredentials: t.forBundle}, nil
 }
 
 // loader reads the kubeconfig as kubectl does. Inside a pod, it falls back to the pod's ServiceAccount.

@@ -26,6 +26,8 @@ type target struct {
 	state, dir                   string
 	kubeconfig, context, release string
 	output                       string
+
+	forBundle bool // requests to a cluster are not rate-limited, and read no Secrets or ConfigMaps
 }
 
 func (t *target) flags(cmd *cobra.Command) {

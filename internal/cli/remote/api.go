@@ -30,6 +30,13 @@ func (c Collection) request(r *rest.Request) *rest.Request {
 	return r.AbsPath(prefix).NamespaceIfScoped(c.Namespace, c.Namespace != "").Resource(c.Resource.Resource)
 }
 
+// errWithoutCredentials is the result of a request that Config.WithoutCredentials prevents.
+var errWithoutCredentials = &NotListedError{Reason: "a bundle reads no Secrets or ConfigMaps"}
+
+func (i *Installation) withholds(c Collection) bool {
+	return i.c.WithoutCredentials && c.Resource.Group == "" && (c.Resource.Resource == "secrets" || c.Resource.Resource == "configmaps")
+}
+
 // PermissionError means that the user lacks an RBAC permission.
 type PermissionError struct {
 	Verb, Resource string
@@ -72,6 +79,9 @@ func (i *Installation) ServerVersion(ctx context.Context) (string, error) {
 
 // Get returns one object, or nil if it does not exist. A missing permission is a [*PermissionError].
 func Get[T any](ctx context.Context, i *Installation, c Collection, name string) (*T, error) {
+	if i.withholds(c) {
+		return nil, errWithoutCredentials
+	}
 	out, err := decode[T](ctx, c.request(i.lists.Get()).Name(name))
 	if err != nil && !apierrors.IsNotFound(err) {
 		return nil, i.explainIn(err, "get", c)
@@ -85,6 +95,9 @@ type Selector struct{ Labels, Fields string }
 // Select returns the matching objects in API order. A resource that is not served has no objects. A
 // missing permission is a [*PermissionError].
 func Select[T any](ctx context.Context, i *Installation, c Collection, s Selector) ([]T, error) {
+	if i.withholds(c) {
+		return nil, errWithoutCredentials
+	}
 	type page struct {
 		Metadata metav1.ListMeta `json:"metadata"`
 		Items    []T             `json:"items"`

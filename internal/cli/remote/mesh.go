@@ -113,7 +113,8 @@ func (i *Installation) Registrars(ctx context.Context) ([]Pod, error) {
 
 // RemovingMesh reports whether "aetherctl mesh remove" has started and not finished.
 func (i *Installation) RemovingMesh(ctx context.Context) (bool, error) {
-	_, err := i.core.ConfigMaps(i.c.Namespace).Get(ctx, mesh.RemovalConfigMap, metav1.GetOptions{})
+	err := i.core.RESTClient().Get().Namespace(i.c.Namespace).Resource("configmaps").Name(mesh.RemovalConfigMap).
+		SetHeader("Accept", "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1").Do(ctx).Error()
 	if err != nil && !apierrors.IsNotFound(err) {
 		return false, i.Explain(err, "get", "configmaps", i.c.Namespace)
 	}

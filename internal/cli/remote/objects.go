@@ -91,6 +91,9 @@ func setAPIVersion(items []json.RawMessage, apiVersion string) (err error) {
 
 // listCredentials lists Secrets or ConfigMaps, and discards the content of unreferenced ones on arrival.
 func (i *Installation) listCredentials(ctx context.Context, d object.Descriptor, referenced map[object.Key]bool) ([]json.RawMessage, error) {
+	if i.c.WithoutCredentials {
+		return nil, errWithoutCredentials
+	}
 	return i.list(ctx, listRequest{
 		path: source.ListPath(d, d.Resource.Version), selector: source.FieldSelector(d.Kind).String(), timeout: largePageTimeout,
 		reduce: func(item json.RawMessage) (json.RawMessage, error) {

@@ -46,6 +46,9 @@ type Config struct {
 	Client    *rest.Config // required; needs list on pods and create on pods/portforward in Namespace
 	Namespace string       // defaults to DefaultNamespace
 	Context   string       // optional kubeconfig context name, used in messages
+
+	// WithoutCredentials makes Get, Select and ListKinds report Secrets and ConfigMaps as unavailable, without a request.
+	WithoutCredentials bool
 }
 
 // Installation is a client for the Aether release in one namespace.

@@ -51,7 +51,7 @@ func New(stdin io.Reader) (*Reader, error) {
 func (r *Reader) Read(ctx context.Context, names []string) ([]analyze.Document, error) {
 	var out []analyze.Document
 	for _, name := range names {
-		paths, err := files(name)
+		paths, err := Files(name)
 		if err != nil {
 			return nil, err
 		}
@@ -69,8 +69,8 @@ func (r *Reader) Read(ctx context.Context, names []string) ([]analyze.Document, 
 	return skipPatches(out)
 }
 
-// files returns name itself, or the manifest files under it in lexical order if it is a directory.
-func files(name string) ([]string, error) {
+// Files returns name itself, or the manifest files under it in lexical order if it is a directory.
+func Files(name string) ([]string, error) {
 	if name == Stdin {
 		return []string{name}, nil
 	}

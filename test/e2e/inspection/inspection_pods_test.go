@@ -25,6 +25,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/framework/canary"
 	"aether.io/aether/test/framework/pods"
 )
 
@@ -144,6 +145,37 @@ func TestPodsInspectionWithDocumentedPermissions(t *testing.T) {
 			t.Errorf("get %s: %+v, want %q", what, got, want)
 		}
 	}
+}
+
+func TestPodsBundle(t *testing.T) {
+	r := pods.New(t)
+	r.Backend("shop")
+	r.Gateway("web", "shop.example.com", "shop")
+	r.Address("web")
+	r.Kubectl("annotate", "gateway/web", "example.com/key=CanaryAnnotation")
+	file := filepath.Join(t.TempDir(), "bundle.tar.gz")
+	got := aetherctl(t.Context(), r, r.Cluster.Kubeconfig(), "bundle", "-f", file)
+	if t.Log(got.out); got.code != 0 {
+		t.Fatalf("bundle: %+v", got)
+	}
+	a := canary.Read(t, file)
+	key := r.System("get", "secret/coxswain-discovery-ca", `--output=go-template={{index .data "tls.key" | base64decode}}`)
+	a.Lacks(t, "CanaryAnnotation", strings.Split(key, "\n")[1])
+	a.Has(t, "status.txt", "Gateway/"+r.Namespace+"/web")
+	a.Has(t, "objects/gateways.json", r.Namespace)
+	a.Has(t, "check.json", "controller-pods")
+	a.Has(t, "replicas.json", "aether-controller")
+	dir := func(component string) string {
+		names := r.System("get", "pods", "--selector=app.kubernetes.io/component="+component, "--output=jsonpath={.items[*].metadata.name}")
+		return "pods/" + release.Namespace + "/" + strings.Fields(names)[0] + "/"
+	}
+	controller, proxy := dir("controller"), dir("shared-proxy")
+	a.Has(t, controller+"aether-controller.log", `"level":"INFO"`)
+	a.Has(t, controller+"metrics.txt", "coxswain_")
+	a.Has(t, proxy+"pod.json", "--scope=shared")
+	a.Has(t, proxy+"health.json", "Ready")
+	a.Has(t, proxy+"aether-proxy.log", `"level":"INFO"`)
+	a.Has(t, proxy+"envoy.log")
 }
 
 // checkResults runs "aetherctl check" and returns its exit code and its checks by name.

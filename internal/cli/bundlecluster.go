@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/url"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/source/loader"
+)
+
+// startCluster collects the parts that come from the API server. It fails if the API server does not answer.
+func (c *collector) startCluster(ctx context.Context) error {
+	cluster := c.instance.cluster
+	config, err := c.options.remoteConfig()
+	if err != nil {
+		return err
+	}
+	c.archive.Hide(credentialsOf(config.Client)...)
+	kubernetes, err := cluster.ServerVersion(ctx)
+	if err != nil {
+		return err
+	}
+	c.report(ctx, "versions.json", func(io.Writer) (any, error) {
+		return bundleVersions{Aetherctl: version.Get(), Mode: "cluster", Kubernetes: kubernetes}, nil
+	})
+	c.report(ctx, "check.json", func(warnings io.Writer) (any, error) {
+		report, err := check.Run(ctx, check.Config{Remote: config, Timeout: time.Duration(c.options.timeout)})
+		if !report.Complete {
+			fmt.Fprintln(warnings, "some checks need Secrets, ConfigMaps or more permissions; run \"aetherctl check\" for their results")
+		}
+		return report, err
+	})
+	a := &analysis{at: c.options.target, c: analyze.Config{ReleaseNamespace: cluster.Namespace()}}
+	c.analyze(ctx, a, func(r *loader.Reader, warnings io.Writer) ([]analyze.Document, error) { return a.cluster(ctx, r, warnings) })
+	c.start(ctx, "objects", func(string) error { return c.clusterObjects(ctx) })
+	c.start(ctx, "pods.json", func(name string) error { return c.pods(ctx, name) })
+	c.tasks.Go(func() {
+		if settings, err := cluster.Settings(ctx); err != nil || settings.MeshEnabled {
+			c.report(ctx, "workloads.json", func(warnings io.Writer) (any, error) {
+				list, err := listWorkloads(ctx, c.instance, "", warnings)
+				return filter(list, func(w workload) bool { return w.Reason != string(mesh.NamespaceNotManaged) && w.Reason != string(mesh.SystemNamespace) }), err
+			})
+		}
+	})
+	return nil
+}
+
+// credentialsOf returns the credentials in a kubeconfig, which an error could repeat.
+func credentialsOf(config *rest.Config) []string {
+	out := []string{config.BearerToken, config.Password}
+	if host, err := url.Parse(config.Host); err == nil {
+		password, _ := host.User.Password()
+		out = append(out, password)
+	}
+	if config.ExecProvider != nil {
+		for _, variable := range config.ExecProvider.Env {
+			out = append(out, variable.Value)
+		}
+	}
+	return out
+}
+
+func (c *collector) clusterObjects(ctx context.Context) error {
+	listings, err := c.instance.cluster.ListKinds(ctx)
+	if err != nil {
+		return err
+	}
+	byKind := map[object.Kind][]json.RawMessage{}
+	for _, d := range routing.Kinds() {
+		l := listings[d.Kind]
+		byKind[d.Kind] = l.Items
+		if why := l.NotListed; why != nil && !d.Kind.IsCredential() && (!why.NotInstalled || !d.Optional) {
+			c.archive.Omit(objectsPart(d), why.Error())
+		}
+	}
+	return c.objects(byKind)
+}

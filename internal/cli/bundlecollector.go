@@ -1,0 +1,213 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"aether.io/aether/internal/cli/bundle"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/source/loader"
+)
+
+// collector fills an archive. Its parts are collected concurrently, so that one that hangs costs no other.
+type collector struct {
+	options  *bundleOptions
+	instance *instance
+	archive  *bundle.Archive
+	maxBytes int64
+
+	tasks sync.WaitGroup
+}
+
+// bundleVersions is the content of versions.json. The versions of proxies and pods are in their own parts.
+type bundleVersions struct {
+	Aetherctl  version.Build `json:"aetherctl"`
+	Mode       string        `json:"mode"`
+	Kubernetes string        `json:"kubernetes,omitempty"`
+}
+
+// run collects all parts. It fails only if there is nothing to inspect, or if ctx is canceled.
+func (c *collector) run(ctx context.Context) error {
+	limited, cancel := context.WithTimeoutCause(ctx, time.Duration(c.options.timeout), fmt.Errorf("timed out after %s; raise --timeout", &c.options.timeout))
+	defer cancel()
+	start := c.startStandalone
+	if c.instance.cluster != nil {
+		start = c.startCluster
+	}
+	if err := start(limited); err != nil {
+		return err
+	}
+	c.startController(limited)
+	c.tasks.Wait()
+	return ctx.Err()
+}
+
+// abandonAfter is how long a task may outlast its context. Reading a file cannot be canceled.
+const abandonAfter = time.Second
+
+// start collects a part in the background, and records its failure.
+func (c *collector) start(ctx context.Context, name string, collect func(name string) error) {
+	c.tasks.Go(func() {
+		done := make(chan error, 1)
+		go func() { done <- collect(name) }()
+		var err error
+		select {
+		case err = <-done:
+		case <-ctx.Done():
+			select {
+			case err = <-done:
+			case <-time.After(abandonAfter):
+				err = ctx.Err()
+			}
+		}
+		c.note(ctx, name, err)
+	})
+}
+
+// note records err, unless it is nil, as the reason why a part is missing.
+func (c *collector) note(ctx context.Context, name string, err error) {
+	switch {
+	case err == nil:
+	case ctx.Err() != nil:
+		c.archive.Omit(name, context.Cause(ctx).Error())
+	default:
+		c.archive.Omit(name, err.Error())
+	}
+}
+
+// report collects a value in the background. Each line that get writes to warnings marks the part as incomplete.
+func (c *collector) report(ctx context.Context, name string, get func(warnings io.Writer) (any, error)) {
+	c.start(ctx, name, func(name string) error {
+		var warnings strings.Builder
+		v, err := get(&warnings)
+		if err != nil {
+			return err
+		}
+		for line := range strings.Lines(warnings.String()) {
+			c.archive.Omit(name, strings.TrimSpace(strings.TrimPrefix(line, "aetherctl: ")))
+		}
+		return c.archive.AddReport(name, v)
+	})
+}
+
+// explain is like [instance.explain], and accepts nil.
+func (c *collector) explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	if i := c.instance; i.cluster == nil && !running(i.settings) {
+		return errors.New("the instance is not running")
+	}
+	return c.instance.explain(err)
+}
+
+// startController collects the parts that need a controller.
+func (c *collector) startController(ctx context.Context) {
+	i := c.instance
+	c.start(ctx, "status.txt", func(name string) error {
+		f, err := i.findings(ctx)
+		if err != nil {
+			c.note(ctx, "statuses.json", c.explain(err))
+			c.note(ctx, "problems.json", c.explain(err))
+			return c.explain(err)
+		}
+		f = f.withIngressNotes()
+		var text strings.Builder
+		err = f.print(&text, "", query{})
+		c.archive.AddText(name, text.String())
+		return errors.Join(err, c.archive.AddReport("statuses.json", f.withWarnings()), c.archive.AddReport("problems.json", append([]string{}, f.problemLines()...)))
+	})
+	topics := []string{"proxies", "resources", "identity"}
+	if i.cluster != nil {
+		topics = append(topics, "replicas")
+	}
+	for _, what := range topics {
+		c.report(ctx, what+".json", func(warnings io.Writer) (any, error) {
+			v, _, err := i.get(ctx, what, warnings)
+			return v, c.explain(err)
+		})
+	}
+	c.report(ctx, "ca.json", func(io.Writer) (any, error) { return c.page(ctx, i.controller, inspect.CAPath) })
+	c.start(ctx, "config.json", func(name string) error {
+		page, err := c.page(ctx, i.controller, inspect.ConfigPath)
+		if err != nil {
+			return err
+		}
+		return c.archive.AddObjects(name, page) // it embeds the specs of MeshConfigs
+	})
+}
+
+func (c *collector) page(ctx context.Context, from *inspect.Client, path string) (page json.RawMessage, err error) {
+	err = from.GetAtMost(ctx, path, c.maxBytes, &page)
+	return page, c.explain(err)
+}
+
+// maxProcessPage limits a page of one process. Any user who can create pods can give one a dedicated proxy's labels.
+const maxProcessPage = 4 << 20
+
+// process collects the metrics of a process into a directory, and its health if it has such a page.
+func (c *collector) process(ctx context.Context, dir string, from *inspect.Client, hasHealth bool) {
+	if hasHealth {
+		var state json.RawMessage
+		err := c.explainProcess(from.GetAtMost(ctx, inspect.ReadyPath, maxProcessPage, &state))
+		if err == nil {
+			err = c.archive.AddReport(dir+"/health.json", state)
+		}
+		c.note(ctx, dir+"/health.json", err)
+	}
+	name := dir + "/metrics.txt"
+	page, err := from.GetText(ctx, inspect.MetricsPath, maxProcessPage)
+	if err != nil {
+		c.note(ctx, name, c.explainProcess(err))
+		return
+	}
+	text := string(page)
+	if len(text) == maxProcessPage {
+		text = text[:strings.LastIndexByte(text, '\n')+1]
+		c.archive.Omit(name, fmt.Sprintf("size limit: has only the first %d MiB", maxProcessPage>>20))
+	}
+	c.archive.AddMetrics(name, text)
+}
+
+// explainProcess is like explain, for a process that need not be the controller.
+func (c *collector) explainProcess(err error) error {
+	if c.instance.cluster == nil && !running(c.instance.settings) {
+		return c.explain(err)
+	}
+	return err
+}
+
+// log collects the end of a log.
+func (c *collector) log(name string, r io.Reader, p bundle.Program) error {
+	lines, err := bundle.Tail(r, p, c.options.logLines)
+	c.archive.AddLog(name, lines)
+	return err
+}
+
+// analyze collects the findings about the documents that load returns.
+func (c *collector) analyze(ctx context.Context, a *analysis, load func(r *loader.Reader, warnings io.Writer) ([]analyze.Document, error)) {
+	c.report(ctx, "analysis.json", func(warnings io.Writer) (any, error) {
+		a.c.ControllerName, a.c.Now = controllerName, time.Now()
+		reader, err := loader.New(strings.NewReader(""))
+		if err != nil {
+			return nil, err
+		}
+		documents, err := load(reader, warnings)
+		if err != nil {
+			return nil, err
+		}
+		result, err := analyze.Translate(a.c, documents)
+		if err != nil {
+			return nil, err
+		}
+		return append(append([]analyze.Finding{}, result.Findings...), result.Verdicts...), nil
+	})
+}

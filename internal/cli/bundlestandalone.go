@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"sigs.k8s.io/yaml"
+
+	"aether.io/aether/internal/cli/bundle"
+	"aether.io/aether/internal/cli/standalone"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/version"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/source/file/watch"
+	"aether.io/aether/internal/source/loader"
+	"aether.io/aether/internal/source/manifest"
+)
+
+// startStandalone collects the parts of a standalone instance. Of the state directory, it reads only the
+// settings, the PIDs, the statuses and three logs.
+func (c *collector) startStandalone(ctx context.Context) error {
+	i := c.instance
+	dir := cmp.Or(i.settings.Dir, i.manifests)
+	if _, err := os.Stat(dir); err != nil && i.settings.Dir == "" {
+		if _, err := os.Stat(i.dir.Log("controller")); err != nil {
+			return fmt.Errorf("no instance has run with state directory %s: check --dir or --state-dir", i.dir.Root())
+		}
+	}
+	c.report(ctx, "versions.json", func(io.Writer) (any, error) { return bundleVersions{Aetherctl: version.Get(), Mode: "standalone"}, nil })
+	c.start(ctx, "settings.json", func(name string) error {
+		settings, err := standalone.ReadSettings(i.dir)
+		if err != nil {
+			return err
+		}
+		return c.archive.AddObjects(name, settings)
+	})
+	c.report(ctx, "processes.json", func(warnings io.Writer) (any, error) {
+		v, _, err := i.get(ctx, "processes", warnings)
+		return v, c.explain(err)
+	})
+	c.start(ctx, "last-statuses.json", func(name string) error { return c.lastStatuses(ctx, name) })
+	c.tasks.Go(func() { c.process(ctx, "processes/controller", i.controller, false) })
+	c.tasks.Go(func() {
+		proxy := inspect.NewClient(i.dir.ProxySocket())
+		defer proxy.Close()
+		c.process(ctx, "processes/proxy", proxy, true)
+	})
+	for process, program := range map[string]bundle.Program{"controller": bundle.Aether, "proxy": bundle.Aether, "envoy": bundle.Envoy} {
+		c.start(ctx, bundle.Name("processes", process, process+".log"), func(name string) error { return c.logFile(name, i.dir.Log(process), program) })
+	}
+	if dir == "" {
+		c.archive.Omit("objects", "the manifest directory is unknown; pass --dir")
+		return nil
+	}
+	c.start(ctx, "objects", func(string) error { return c.manifests(ctx, dir) })
+	a := &analysis{c: analyze.Config{Standalone: true, Complete: true, PortOffset: uint32(i.settings.PortOffset), ReleaseNamespace: standalone.ReleaseNamespace}}
+	c.analyze(ctx, a, func(r *loader.Reader, _ io.Writer) ([]analyze.Document, error) { return a.files(ctx, r, []string{dir}) })
+	return nil
+}
+
+// bytesPerLogLine converts --log-lines into the number of bytes to read from the end of a log.
+const bytesPerLogLine = 4 << 10
+
+func (c *collector) logFile(name, path string, p bundle.Program) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	start := max(0, info.Size()-int64(c.options.logLines)*bytesPerLogLine)
+	in := bufio.NewReader(io.NewSectionReader(f, start, info.Size()-start))
+	if start > 0 {
+		_, _ = in.ReadString('\n') // the first line is incomplete; an error recurs below
+	}
+	return c.log(name, in, p)
+}
+
+// lastStatuses collects the status files, if the controller does not answer.
+func (c *collector) lastStatuses(ctx context.Context, name string) error {
+	if _, err := c.page(ctx, c.instance.controller, inspect.BriefStatusPath); err == nil {
+		return nil
+	}
+	paths, err := loader.Files(c.instance.dir.Status())
+	if err != nil {
+		return err
+	}
+	statuses := []inspect.StatusDocument{}
+	for _, path := range paths {
+		var status inspect.StatusDocument
+		text, err := readManifest(path)
+		if err == nil {
+			err = yaml.Unmarshal(text, &status)
+		}
+		if c.note(ctx, name, err); err == nil {
+			statuses = append(statuses, status)
+		}
+	}
+	return c.archive.AddReport(name, statuses)
+}
+
+// manifests collects the objects in a directory, including invalid ones. The values of Secrets, of other
+// objects that stay out, and of files that do not parse are used only to mask their repetitions.
+func (c *collector) manifests(ctx context.Context, dir string) error {
+	paths, err := loader.Files(dir)
+	if err != nil {
+		return err
+	}
+	byKind := map[object.Kind][]json.RawMessage{}
+	for _, path := range paths {
+		text, err := readManifest(path)
+		if err != nil {
+			c.note(ctx, "objects", err)
+			continue
+		}
+		parsed := manifest.ParseFile(filepath.ToSlash(path), text)
+		if _, malformed := errors.AsType[*manifest.SyntaxError](parsed.Err); malformed && parsed.Skip == "" {
+			c.archive.Hide(string(text))
+			c.archive.Omit("objects", path+" has a syntax error; see analysis.json")
+		}
+		for _, d := range parsed.Documents {
+			var fields map[string]json.RawMessage
+			if json.Unmarshal(d.Raw, &fields) != nil {
+				continue // the analysis reports a document that is not an object
+			}
+			delete(fields, "status") // the allowlist trusts a status, but a file's status is not Aether's
+			item, err := json.Marshal(fields)
+			if err != nil {
+				return err
+			}
+			c.note(ctx, "objects", c.archive.HideObject(item))
+			if d.Key.Kind != "" && !d.Key.Kind.IsCredential() {
+				byKind[d.Key.Kind] = append(byKind[d.Key.Kind], item)
+			}
+		}
+	}
+	return c.objects(byKind)
+}
+
+func readManifest(path string) ([]byte, error) {
+	switch info, err := os.Stat(path); {
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular():
+		return nil, fmt.Errorf("%s is not a regular file", path)
+	case info.Size() > watch.MaxFile:
+		return nil, fmt.Errorf("%s exceeds the limit of %d bytes", path, watch.MaxFile)
+	}
+	return os.ReadFile(path)
+}
