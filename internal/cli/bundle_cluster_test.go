@@ -35,6 +35,9 @@ spec:
   - filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: X-Api-Key, value: CanaryHeader}]}}]
     backendRefs: [{name: web, port: 80}]
 ---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: aether-controller, namespace: aether-system, labels: {app.kubernetes.io/name: aether, app.kubernetes.io/component: controller}},
+ spec: {selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a}}, spec: {containers: [{name: aether-controller, image: aether}]}}}}
+---
 {apiVersion: v1, kind: Event, metadata: {name: crash, namespace: aether-system}, type: Warning, reason: BackOff,
  involvedObject: {kind: Pod, namespace: aether-system, name: z-crashing}, message: "cannot use CanaryVariable"}
 ---
@@ -75,6 +78,7 @@ const (
 // on a request that could return the data of a Secret or ConfigMap.
 func logServer(t *testing.T, server *apiserver.Server) *httptest.Server {
 	config := must.Get(clientcmd.BuildConfigFromFlags("", server.Kubeconfig))(t)
+	config.NextProtos = []string{"http/1.1"} // port forwarding upgrades the connection
 	behind := must.Get(url.Parse(config.Host))(t)
 	proxy := &httputil.ReverseProxy{Transport: must.Get(rest.TransportFor(config))(t), Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(behind)
@@ -103,8 +107,11 @@ func TestBundleOfACluster(t *testing.T) {
 	must.NoError(t, server.InstallCRDs(t.Context()))
 	c := meshCluster{T: t, server: server}
 	pods := [][3]string{
-		{"a-agent", "agent", readyStatus}, {"b-agent", "agent", readyStatus}, {"controller", "controller", readyStatus},
-		{"proxy", "shared-proxy", readyStatus}, {"z-crashing", "agent", crashStatus},
+		{"a-agent", "agent", readyStatus},
+		{"b-agent", "agent", readyStatus},
+		{"controller", "controller", readyStatus},
+		{"proxy", "shared-proxy", readyStatus},
+		{"z-crashing", "agent", crashStatus},
 	}
 	manifest := meshObjects + "---" + bundleObjects
 	for _, p := range pods {
@@ -133,7 +140,7 @@ func TestBundleOfACluster(t *testing.T) {
 
 	const crashing = "pods/aether-system/z-crashing/"
 	a := bundleOf("", "has 4 of the 5 pods")
-	a.Has(t, "check.json", "gateway-api-crds")
+	a.Has(t, "check.json", "gateway-api-crds", "a bundle reads no Secrets")
 	a.Has(t, "analysis.json", "HTTPRoute/shop/web")
 	a.Has(t, "workloads.json")
 	a.Has(t, "objects/httproutes.json", "X-Api-Key")

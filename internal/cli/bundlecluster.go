@@ -8,9 +8,11 @@ import (
 	"net/url"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/version"
@@ -42,14 +44,21 @@ func (c *collector) startCluster(ctx context.Context) error {
 		return report, err
 	})
 	a := &analysis{at: c.options.target, c: analyze.Config{ReleaseNamespace: cluster.Namespace()}}
-	c.analyze(ctx, a, func(r *loader.Reader, warnings io.Writer) ([]analyze.Document, error) { return a.cluster(ctx, r, warnings) })
+	c.analyze(ctx, a, func(r *loader.Reader, warnings io.Writer) ([]analyze.Document, error) {
+		return a.cluster(ctx, r, warnings)
+	})
 	c.start(ctx, "objects", func(string) error { return c.clusterObjects(ctx) })
 	c.start(ctx, "pods.json", func(name string) error { return c.pods(ctx, name) })
 	c.tasks.Go(func() {
 		if settings, err := cluster.Settings(ctx); err != nil || settings.MeshEnabled {
 			c.report(ctx, "workloads.json", func(warnings io.Writer) (any, error) {
 				list, err := listWorkloads(ctx, c.instance, "", warnings)
-				return filter(list, func(w workload) bool { return w.Reason != string(mesh.NamespaceNotManaged) && w.Reason != string(mesh.SystemNamespace) }), err
+				if apierrors.IsForbidden(err) {
+					err = &remote.PermissionError{Verb: "list", Resource: "pods"}
+				}
+				return filter(list, func(w workload) bool {
+					return w.Reason != string(mesh.NamespaceNotManaged) && w.Reason != string(mesh.SystemNamespace)
+				}), err
 			})
 		}
 	})

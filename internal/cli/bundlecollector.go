@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/version"
@@ -74,10 +76,12 @@ func (c *collector) start(ctx context.Context, name string, collect func(name st
 
 // note records err, unless it is nil, as the reason why a part is missing.
 func (c *collector) note(ctx context.Context, name string, err error) {
-	switch {
+	switch status, isStatus := errors.AsType[*apierrors.StatusError](err); {
 	case err == nil:
 	case ctx.Err() != nil:
 		c.archive.Omit(name, context.Cause(ctx).Error())
+	case isStatus && apierrors.IsForbidden(status): // the rest names the permission, and is the same for all pods
+		c.archive.Omit(name, strings.TrimSuffix(err.Error(), ": "+status.Error()))
 	default:
 		c.archive.Omit(name, err.Error())
 	}
@@ -132,6 +136,10 @@ func (c *collector) startController(ctx context.Context) {
 	for _, what := range topics {
 		c.report(ctx, what+".json", func(warnings io.Writer) (any, error) {
 			v, _, err := i.get(ctx, what, warnings)
+			resources, _ := v.([]inspect.Resource)
+			for _, r := range resources {
+				c.archive.Allow(r.Name) // Envoy's messages quote these names
+			}
 			return v, c.explain(err)
 		})
 	}

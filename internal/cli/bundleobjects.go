@@ -15,7 +15,9 @@ import (
 )
 
 // objectsPart returns the name of the part that holds the objects of a kind.
-func objectsPart(d object.Descriptor) string { return bundle.Name("objects", d.Resource.Resource+".json") }
+func objectsPart(d object.Descriptor) string {
+	return bundle.Name("objects", d.Resource.Resource+".json")
+}
 
 // bundledObject has the fields that decide whether an object belongs in a bundle.
 type bundledObject struct {

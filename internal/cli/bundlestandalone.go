@@ -96,15 +96,14 @@ func (c *collector) lastStatuses(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	statuses := []inspect.StatusDocument{}
+	statuses := []json.RawMessage{}
 	for _, path := range paths {
-		var status inspect.StatusDocument
 		text, err := readManifest(path)
 		if err == nil {
-			err = yaml.Unmarshal(text, &status)
+			text, err = yaml.YAMLToJSON(text)
 		}
 		if c.note(ctx, name, err); err == nil {
-			statuses = append(statuses, status)
+			statuses = append(statuses, text)
 		}
 	}
 	return c.archive.AddReport(name, statuses)

@@ -151,6 +151,13 @@ func (a *Archive) Hide(values ...string) {
 	}
 }
 
+// Allow lets messages quote a name that a report shows.
+func (a *Archive) Allow(name string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.masker.keep(name)
+}
+
 // Write masks the parts and writes them as a gzipped tar file. If they exceed limit bytes, it shortens the largest.
 func (a *Archive) Write(w io.Writer, limit int, now time.Time) (Index, error) {
 	a.mu.Lock()

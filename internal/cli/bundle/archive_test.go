@@ -42,6 +42,7 @@ func TestMessagesAreMasked(t *testing.T) {
 		`value "x1": supported values: "Exact", "Prefix"; got "y2"`:        `value "[masked]": supported values: "Exact", "Prefix"; got "[masked]"`,
 		`run "aetherctl ca status" for basic authentication`:               "",
 		"sent Bearer abc123 and basic YW5uOnB3":                            "sent Bearer [masked] and basic [masked]",
+		"a[server-snippet]: line 3: pa55word: proxy_pass is not supported": "a[server-snippet]: line 3: [masked]: proxy_pass is not supported",
 		"sent Cookie: a=b; c=d":                                            "sent Cookie: [masked]",
 		"got eyJhbGciOiJub25lIn0.eyJhIjoxfQ.c2ln back":                     "got [masked] back",
 		"get https://ann:p@ss@host/path?abc failed, as did /p?a=b":         "get https://[masked]@host/path?[masked] failed, as did /p?[masked]",

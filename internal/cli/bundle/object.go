@@ -31,6 +31,7 @@ func (m *masker) object(tree any, parent, field string) any {
 		case strings.ContainsAny(v, " \t\n=@") && !looseFields[field]:
 		case nameFields[field]:
 			m.hidden.names[v] = true
+			m.keep(strings.ToLower(v)) // messages have header names in lower case
 			return m.keep(v)
 		case plainFields[field], plainFields[parent+"."+field]:
 			return m.keep(v)

@@ -60,7 +60,7 @@ func (m *masker) text(s string) string {
 // message is like text, and also masks quotations. Errors quote the values that cause them, and those may
 // come from an object that has since changed, that does not parse, or that the user may not list.
 func (m *masker) message(s string) string {
-	if s = m.text(s); !strings.ContainsAny(s, "\"'`") {
+	if s = m.snippetWords(m.text(s)); !strings.ContainsAny(s, "\"'`") {
 		return s
 	}
 	var out strings.Builder
@@ -72,6 +72,26 @@ func (m *masker) message(s string) string {
 		}
 	}
 	return out.String()
+}
+
+var (
+	snippetMessage = regexp.MustCompile(`[sS]nippet\]?: .*`)
+	longWord       = regexp.MustCompile(`[\w+=]{6,}`)
+)
+
+// snippetWords masks the unusual words in messages about nginx snippets, which repeat words without quoting them.
+func (m *masker) snippetWords(s string) string {
+	if !strings.Contains(s, "nippet") {
+		return s
+	}
+	return snippetMessage.ReplaceAllStringFunc(s, func(message string) string {
+		return longWord.ReplaceAllStringFunc(message, func(word string) string {
+			if ordinaryWord.MatchString(word) || m.hidden.public[word] {
+				return word
+			}
+			return Masked
+		})
+	})
 }
 
 func (m *masker) quotations(line string) string {
@@ -110,7 +130,9 @@ func closingQuote(line string, start int) int {
 // advice matches the commands that Aether's messages suggest.
 var advice = regexp.MustCompile(`^(aetherctl|kubectl|helm)( [a-zA-Z-]+)*$`)
 
-func (m *masker) mayQuote(s string) bool { return len(s) <= 1 || m.hidden.public[s] || advice.MatchString(s) }
+func (m *masker) mayQuote(s string) bool {
+	return len(s) <= 1 || m.hidden.public[s] || advice.MatchString(s)
+}
 
 // credentialKey matches the names of fields that hold a credential, as opposed to the name of a Secret.
 var credentialKey = regexp.MustCompile(`(?i)(password|passwd|token|authorization|cookie|(api|private)[_-]?key|client[_-]?secret)$`)

@@ -55,7 +55,7 @@ func TestBundleHoldsNoSecret(t *testing.T) {
 	wait.Contains(t, "CanaryDeletedFile", func() string { return string(read(w.State.Log("controller"))) })
 	must.NoError(t, os.Remove(filepath.Join(w.Dir, "deleted.yaml")))
 	status := w.aetherctl("status")
-	for _, echoed := range []string{"CanaryAnchor", "CanaryMapKey", "CanaryExpression", "CanaryAuthURL", "CanaryCondition", "CanaryHeaderName"} {
+	for _, echoed := range []string{"CanaryAnchor", "CanaryMapKey", "CanaryExpression", "CanaryAuthURL", "CanaryDirective", "CanaryAfterComma", "CanaryHeaderName"} {
 		if !strings.Contains(status, echoed) {
 			t.Errorf("the status does not repeat %s, so the test does not cover its message:\n%s", echoed, status)
 		}
@@ -87,6 +87,7 @@ func TestBundleHoldsNoSecret(t *testing.T) {
 	a.Has(t, "problems.json", "Ingress/default/legacy")
 	a.Has(t, "proxies.json", "standalone-proxy")
 	a.Has(t, "resources.json", "HTTPRoute/default/shop")
+	a.Has(t, "processes/envoy/envoy.log", "add/update listener 'default/web/")
 	a.Has(t, "identity.json", "Aether discovery CA")
 	a.Has(t, "config.json", `"accessLogsEnabled": true`)
 	a.Has(t, "processes/controller/metrics.txt", "coxswain_")

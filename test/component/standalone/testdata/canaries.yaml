@@ -53,7 +53,7 @@ kind: TrafficPolicy
 metadata: {name: direct}
 spec:
   targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: direct}]
-  directResponse: {status: 200, body: CanaryBody}
+  directResponse: {statusCode: 200, body: CanaryBody}
 ---
 apiVersion: config.aether.io/v1
 kind: AuthPolicy
@@ -73,7 +73,7 @@ kind: AuthPolicy
 metadata: {name: external}
 spec:
   targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: direct}]
-  external: {url: "http://ann:CanaryURLPassword@127.0.0.1:1/check?key=CanaryURLQuery"}
+  external: {protocol: HTTP, url: "http://ann:CanaryURLPassword@127.0.0.1:1/check?key=CanaryURLQuery"}
 ---
 {apiVersion: v1, kind: Secret, metadata: {name: not-base64}, data: {password: CanaryInvalidData!}}
 ---
