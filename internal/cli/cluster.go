@@ -57,6 +57,7 @@ func (t *target) client() (config *rest.Config, current string, err error) {
 	if err != nil {
 		return nil, "", fmt.Errorf("kubeconfig: %w", err)
 	}
+	config.QPS, config.Burst = t.qps, 2*int(t.qps)
 	current = t.context
 	if raw, err := loader.RawConfig(); err == nil && current == "" {
 		current = raw.CurrentContext

@@ -26,16 +26,22 @@ type target struct {
 	state, dir                   string
 	kubeconfig, context, release string
 	output                       string
+	qps                          float32 // limit on API requests per second; 0 selects that of client-go
 
 	forBundle bool // requests to a cluster are not rate-limited, and read no Secrets or ConfigMaps
 }
 
 func (t *target) flags(cmd *cobra.Command) {
+	t.selectFlags(cmd)
+	outputFlag(cmd, &t.output, "")
+}
+
+// selectFlags registers the flags that select a standalone instance or a cluster.
+func (t *target) selectFlags(cmd *cobra.Command) {
 	s := cmd.Flags()
 	s.StringVar(&t.dir, "dir", "", "manifest directory of the standalone instance to query (default: the only running instance, or the kubeconfig's cluster if none is running)")
 	s.StringVar(&t.state, "state-dir", "", "state directory of the standalone instance to query, instead of --dir")
 	t.clusterFlags(cmd, "on a cluster: ")
-	outputFlag(cmd, &t.output, "")
 }
 
 // clusterFlags registers the flags that select a cluster. Each help text starts with prefix.

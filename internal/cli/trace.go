@@ -113,16 +113,7 @@ func (t *tracing) run(cmd *cobra.Command, files []string) error {
 	if err != nil {
 		return err
 	}
-	installation, err := t.installation(cmd.Context())
-	if err != nil {
-		return err
-	}
-	var result *trace.Result
-	if t.from != "" {
-		result, err = trace.RunFrom(translation, installation, from, request)
-	} else {
-		result, err = trace.Run(translation, installation, t.gateway, request)
-	}
+	result, err := t.source.trace(cmd.Context(), translation, trace.Query{Request: request, Gateway: t.gateway, From: from})
 	switch {
 	case errors.Is(err, trace.ErrAmbiguous):
 		return fmt.Errorf("%w; choose one with --gateway NAMESPACE/NAME", err)
@@ -144,17 +135,29 @@ func failingVerdicts() map[string]trace.Verdict {
 	return map[string]trace.Verdict{"audited": trace.Audited, "denied": trace.Unknown} // an unknown call may be denied
 }
 
-// installation describes the mesh of the cluster that load has read.
-func (t *tracing) installation(ctx context.Context) (trace.Installation, error) {
-	if !t.source.c.Live {
-		return trace.Installation{}, nil
+// trace follows a request through the objects that a has loaded.
+func (a *analysis) trace(ctx context.Context, in *analyze.Translation, q trace.Query) (*trace.Result, error) {
+	inMesh := q.From != object.Key{}
+	for _, kind := range []object.Kind{object.Gateway, object.HTTPRoute, object.Service} { // Services map the ports of Gateways
+		if why, unlisted := a.c.Unlisted[kind]; unlisted && (!inMesh || kind == object.Service) {
+			return nil, fmt.Errorf("list the kind %s: %s", kind, why)
+		}
 	}
-	cluster, err := t.source.at.installation()
-	s := t.source.settings
-	return trace.Installation{
-		TrustDomain: s.TrustDomain, MeshDomain: s.MeshDomain, Watched: s.Watched,
-		ListPods: func(q analyze.PodQuery) ([]corev1.Pod, error) { return queryPods(ctx, cluster, q) },
-	}, err
+	var installation trace.Installation
+	if s := a.settings; a.c.Live {
+		cluster, err := a.at.installation()
+		if err != nil {
+			return nil, err
+		}
+		installation = trace.Installation{
+			TrustDomain: s.TrustDomain, MeshDomain: s.MeshDomain, Watched: s.Watched,
+			ListPods: func(q analyze.PodQuery) ([]corev1.Pod, error) { return queryPods(ctx, cluster, q) },
+		}
+	}
+	if inMesh {
+		return trace.RunFrom(in, installation, q.From, q.Request)
+	}
+	return trace.Run(in, installation, q.Gateway, q.Request)
 }
 
 // queryPods lets the API server filter the pods.
@@ -195,10 +198,14 @@ func (t *tracing) check(cmd *cobra.Command, files []string) error {
 
 // load translates the objects in the files, or in the cluster if there are no files.
 func (t *tracing) load(ctx context.Context, files []string, stdin io.Reader, stderr io.Writer) (*analyze.Translation, error) {
-	a := &t.source
+	t.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
+	t.source.withoutPods = true
+	return t.source.translate(ctx, files, stdin, stderr)
+}
+
+// translate loads the objects in the files, or in the cluster if there are no files, and runs the routing logic.
+func (a *analysis) translate(ctx context.Context, files []string, stdin io.Reader, stderr io.Writer) (*analyze.Translation, error) {
 	a.c.ControllerName, a.c.Now = controllerName, time.Now()
-	a.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
-	a.withoutPods = true
 	reader, err := loader.New(stdin)
 	if err != nil {
 		return nil, err
@@ -212,11 +219,8 @@ func (t *tracing) load(ctx context.Context, files []string, stdin io.Reader, std
 	if err != nil {
 		return nil, err
 	}
-	a.c.Assumed.Disabled = a.c.Live && !a.withoutAether                                    // the trace shows what the installation serves
-	for _, kind := range []object.Kind{object.Gateway, object.HTTPRoute, object.Service} { // Services map the ports of Gateways
-		if why, unlisted := a.c.Unlisted[kind]; unlisted && (t.from == "" || kind == object.Service) {
-			return nil, fmt.Errorf("list the kind %s: %s", kind, why)
-		}
+	if a.c.Live && !a.withoutAether { // the result shows what the installation serves
+		a.c.Assumed.Disabled = true
 	}
 	return analyze.Translate(a.c, documents)
 }

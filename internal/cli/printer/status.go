@@ -83,6 +83,9 @@ func healthyStatus(kind string) metav1.ConditionStatus {
 	return metav1.ConditionTrue
 }
 
+// IsHealthy reports whether a condition has the status that it has when nothing is wrong.
+func IsHealthy(c metav1.Condition) bool { return c.Status == healthyStatus(c.Type) }
+
 // Conditions formats conditions on one line, with the reason of each unhealthy one. It omits
 // conditions that are False and healthy, such as Conflicted=False.
 func Conditions(list []metav1.Condition) string {
@@ -197,6 +200,22 @@ func Problems(d inspect.StatusDocument) []string {
 	if err != nil {
 		return []string{"cannot parse the status: " + err.Error()}
 	}
+	return each(Faults(parts), Fault.String)
+}
+
+// Fault is an unhealthy condition.
+type Fault struct {
+	Part string // as in ConditionGroup
+	metav1.Condition
+}
+
+// String formats the fault on one line.
+func (f Fault) String() string {
+	return join(": ", f.Part, f.Type+"="+string(f.Status)+" "+f.Reason+": "+f.Message)
+}
+
+// Faults returns the conditions that [Problems] lists.
+func Faults(parts []ConditionGroup) []Fault {
 	bad := func(p ConditionGroup) []metav1.Condition {
 		return slices.DeleteFunc(slices.Clone(p.Conditions), func(c metav1.Condition) bool {
 			return c.Status == healthyStatus(c.Type) || isNote(c) || c.Type == configv1.MeshConfigUnknownFields || c.Type == configv1.MeshConfigTelemetryDelivered
@@ -210,7 +229,7 @@ func Problems(d inspect.StatusDocument) []string {
 			}
 		}
 	}
-	var out []string
+	var out []Fault
 	for _, p := range parts {
 		list := bad(p)
 		part := p.Part
@@ -226,11 +245,7 @@ func Problems(d inspect.StatusDocument) []string {
 				continue
 			}
 			seen[c.Reason+" "+c.Message] = true
-			s := c.Type + "=" + string(c.Status) + " " + c.Reason + ": " + c.Message
-			if part != "" {
-				s = part + ": " + s
-			}
-			out = append(out, s)
+			out = append(out, Fault{part, c})
 		}
 	}
 	return out

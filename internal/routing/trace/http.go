@@ -106,7 +106,7 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 			add(e, LowerPrecedence, "", preempted)
 		case best == nil:
 			best = e
-			a.useRule(e, actions)
+			a.applyRule(e, actions)
 		default:
 			add(e, LowerPrecedence, "", a.advantage(best, e))
 		}
@@ -155,7 +155,17 @@ func (a *attempt) advantage(best, other *table.Entry) string {
 	return best.Advantage(other.Match, kind.Ranks)
 }
 
-func (a *attempt) useRule(e *table.Entry, actions []simulate.Action) {
+// applyRule makes an entry handle the request.
+func (a *attempt) applyRule(e *table.Entry, actions []simulate.Action) {
+	rule := a.useRule(e, !isPreflight(actions[0])) // the proxy answers preflight requests before any policy
+	a.Outcomes = nil
+	for _, action := range actions {
+		a.addOutcome(a.outcome(rule, action), action.Share)
+	}
+}
+
+// useRule records the rule of an entry and its filters, and optionally its policies.
+func (a *attempt) useRule(e *table.Entry, withPolicies bool) selectedRule {
 	a.stage, a.used = routed, append(a.used, e.Origin)
 	a.Rule = &Rule{
 		Route: e.Origin.String(), Path: fieldOf(e),
@@ -171,11 +181,8 @@ func (a *attempt) useRule(e *table.Entry, actions []simulate.Action) {
 	}
 	rules := a.rulesOf(e)
 	a.Filters = describeFilters(e.Route, rules.backendName)
-	if a.listener != nil && !isPreflight(actions[0]) { // policies do not apply to Services, nor to the preflight requests that the proxy answers
+	if a.listener != nil && withPolicies { // policies do not apply to Services
 		a.addPolicies(rules)
 	}
-	a.Outcomes = nil
-	for _, action := range actions {
-		a.addOutcome(a.outcome(rules, action), action.Share)
-	}
+	return rules
 }

@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"aether.io/aether/internal/model/object"
 	"cmp"
 	"errors"
 	"fmt"
@@ -24,6 +25,13 @@ type Input struct {
 	Headers []string   // "Name: value"; Host replaces the URL's host, but not the TLS server name
 	Port    uint16     // the listener's port; the URL's port by default
 	Client  netip.Addr // DefaultClient by default
+}
+
+// Query is a request and the place where it starts.
+type Query struct {
+	Request Request
+	Gateway string     // see [Run]
+	From    object.Key // see [RunFrom]; zero for a client of a Gateway
 }
 
 // DefaultClient is an address reserved for documentation (RFC 5737).

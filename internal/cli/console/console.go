@@ -1,0 +1,117 @@
+// Package console serves the pages of "aetherctl console". It renders HTML from the results of a [Source], which
+// wraps the code behind the other commands, and changes nothing.
+//
+// Each result is kept in a feed that reloads it while a page needs it, so a request never waits for a slow cluster.
+// The browser fetches its page again every few seconds, and patches the differences in. ADR 0083 has the reasons.
+package console
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"html/template"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/tap"
+)
+
+// Limits on the feeds that depend on the page.
+const (
+	maxNamespaces = 16
+	maxTaps       = 8
+)
+
+// Console is the web server. Its addresses are valid until Run returns.
+type Console struct {
+	source Source
+	guard  *guard
+	pages  map[string]*template.Template
+
+	status     *feed[*statusIndex]
+	components *feed[[]Component]
+	checks     *feed[check.Report] // nil in standalone mode
+	objects    *feed[*objectIndex]
+	traffic    *feed[*trafficHistory]
+	workloads  feeds[string, Workloads]
+	taps       feeds[tap.Filter, *requestLog]
+
+	routes routeList
+}
+
+// New returns a Console with a new token.
+func New(source Source) (*Console, error) {
+	pages, err := parsePages()
+	if err != nil {
+		return nil, fmt.Errorf("parse the console's templates: %w", err)
+	}
+	return &Console{source: source, pages: pages, guard: &guard{token: rand.Text(), ticket: rand.Text()}}, nil
+}
+
+// URL returns the address of the first page for a listener. It holds the token.
+func (c *Console) URL(at net.Addr) string { return "http://" + at.String() + "/" + c.guard.token + "/" }
+
+// LaunchURL returns an address that redirects to URL once. It is for a command line, which other users can read.
+func (c *Console) LaunchURL(at net.Addr) string {
+	return "http://" + at.String() + "/" + c.guard.ticket
+}
+
+// Run serves the console on l until ctx is done.
+func (c *Console) Run(ctx context.Context, l net.Listener) error {
+	ctx, stop := context.WithCancel(ctx)
+	var tasks sync.WaitGroup
+	c.startFeeds(func(task func(context.Context)) { tasks.Go(func() { task(ctx) }) })
+	server := &http.Server{
+		Handler: c.guard.protect(c.handler()), ReadHeaderTimeout: 10 * time.Second, MaxHeaderBytes: 64 << 10,
+		BaseContext: func(net.Listener) context.Context { return ctx },
+	}
+	tasks.Go(func() {
+		<-ctx.Done()
+		_ = server.Close() // Serve reports failures of the listener
+	})
+	err := server.Serve(l)
+	stop()
+	tasks.Wait()
+	if errors.Is(err, http.ErrServerClosed) {
+		return nil
+	}
+	return err
+}
+
+func (c *Console) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /assets/{name}", http.FileServerFS(files))
+	mux.Handle("GET /{$}", serve(c, "overview", c.overview))
+	mux.Handle("GET /routes", serve(c, "routes", c.routesView))
+	mux.Handle("GET /route", serve(c, "route", c.routeView))
+	mux.Handle("GET /trace", serve(c, "trace", c.traceView))
+	mux.Handle("GET /mesh", serve(c, "mesh", c.meshView))
+	mux.Handle("GET /requests", serve(c, "requests", c.requestsView))
+	return mux
+}
+
+// startFeeds creates the feeds. None loads anything before a page reads it.
+func (c *Console) startFeeds(spawn spawner) {
+	s := c.source
+	c.status = newFeed(spawn, schedule{what: "the controller's status", interval: 3 * time.Second}, c.loadStatus)
+	c.components = newFeed(spawn, schedule{what: "Aether's components", interval: 5 * time.Second}, stateless(s.Components))
+	c.objects = newFeed(spawn, schedule{what: "the objects", interval: 2 * time.Minute, rest: 10}, c.loadObjects)
+	c.traffic = newFeed(spawn, schedule{what: "live traffic", interval: 2 * time.Second, linger: historyLength, rest: 1}, c.loadTraffic)
+	if s.Checks != nil {
+		c.checks = newFeed(spawn, schedule{what: "the installation checks", interval: time.Minute, rest: 10}, stateless(s.Checks))
+	}
+	c.workloads = feeds[string, Workloads]{limit: maxNamespaces, create: func(namespace string) *feed[Workloads] {
+		return newFeed(spawn, schedule{what: "the pods of namespace " + namespace, interval: 15 * time.Second},
+			func(ctx context.Context, _ Workloads) (Workloads, error) { return s.Workloads(ctx, namespace) })
+	}}
+	c.taps = feeds[tap.Filter, *requestLog]{limit: maxTaps, create: func(filter tap.Filter) *feed[*requestLog] {
+		t := s.Tap(filter)
+		f := newFeed(spawn, schedule{what: "requests", interval: time.Second, rest: 1}, t.extend)
+		f.idle = t.Close
+		return f
+	}}
+}

@@ -1,0 +1,119 @@
+package console
+
+import (
+	"fmt"
+	"html/template"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
+)
+
+// functions returns the functions of the templates. They return plain strings, which the templates escape.
+func functions() template.FuncMap {
+	return template.FuncMap{
+		"link": link, "objectLink": objectLink, "backendLink": backendLink,
+		"rate": rate, "percent": percent, "latency": latency, "count": count, "plural": plural, "sentence": sentence,
+		"join":  func(list []string) string { return strings.Join(list, ", ") },
+		"some":  func(list []string) string { return strings.Join(abridge.List(list, 3), ", ") },
+		"field": func(path string) string { return strings.TrimPrefix(path, "spec.") },
+		"clock": func(t time.Time) string { return t.Local().Format("15:04:05.000") },
+		"badge": func(t tone, text string) badge { return badge{t, text} },
+	}
+}
+
+func isRoute(kind object.Kind) bool {
+	d, _ := routing.Describe(kind)
+	return d.IsRoute() || kind == object.Ingress
+}
+
+// objectLink returns the link to the view of Kind/namespace/name, or "" if it has none.
+func objectLink(name string) string {
+	switch k, _ := object.ParseKey(name); {
+	case isRoute(k.Kind):
+		return link("route", "name", name)
+	case k.Kind == object.Service:
+		return link("mesh", "service", k.Namespace+"/"+k.Name)
+	}
+	return ""
+}
+
+// backendLink returns the link to the Service of namespace/name:port.
+func backendLink(backend string) string {
+	service, _, _ := strings.Cut(backend, ":")
+	return link("mesh", "service", service)
+}
+
+func rate(perSecond float64) string {
+	switch {
+	case perSecond > 0 && perSecond < 0.1:
+		return "<0.1"
+	case perSecond < 100:
+		return strconv.FormatFloat(perSecond, 'f', 1, 64)
+	}
+	return count(int(math.Round(perSecond)))
+}
+
+// percent formats a share from 0 to 1. It never rounds to 0% or 100%.
+func percent(share float64) string {
+	switch {
+	case share > 0 && share < 0.001:
+		return "<0.1%"
+	case share > 0.999 && share < 1:
+		return "99.9%"
+	}
+	return strings.TrimSuffix(strconv.FormatFloat(100*share, 'f', 1, 64), ".0") + "%"
+}
+
+func latency(ms float64) string {
+	switch {
+	case ms < 1:
+		return fmt.Sprintf("%.2f ms", ms)
+	case ms < 10:
+		return fmt.Sprintf("%.1f ms", ms)
+	case ms < 1000:
+		return fmt.Sprintf("%.0f ms", ms)
+	}
+	return fmt.Sprintf("%.1f s", ms/1000)
+}
+
+// count formats a number that is not negative with thousands separators.
+func count(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", count(n/1000), n%1000)
+}
+
+func plural(n int, one string) string {
+	_, noun, _ := strings.Cut(printer.Plural(n, one), " ")
+	return count(n) + " " + noun
+}
+
+// sentence capitalizes the first letter of a message that starts with a word of ours.
+func sentence(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if word, _, _ := strings.Cut(text, " "); text == "" || strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsLower(r) }) {
+		return text
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+// matches reports whether text, which is in lower case, contains each of the words.
+func matches(text string, words []string) bool {
+	for _, word := range words {
+		if !strings.Contains(text, word) {
+			return false
+		}
+	}
+	return true
+}
+
+func searchWords(search string) []string { return strings.Fields(strings.ToLower(search)) }

@@ -1,0 +1,114 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"sync"
+
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/trace"
+)
+
+// statusIndex is a Status, prepared for the views.
+type statusIndex struct {
+	Status
+	*documentIndex // shared between loads while the documents stay the same
+}
+
+// documentIndex holds the parsed status documents. It is immutable.
+type documentIndex struct {
+	seed   maphash.Seed
+	hash   uint64
+	parts  map[object.Key][]printer.ConditionGroup
+	faults []Problem
+}
+
+// loadStatus also expires the objects if a status has changed, which any edit of a route or a policy causes.
+func (c *Console) loadStatus(ctx context.Context, last *statusIndex) (*statusIndex, error) {
+	s, err := c.source.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	index := &documentIndex{seed: maphash.MakeSeed()}
+	if last != nil {
+		index.seed = last.seed
+	}
+	var h maphash.Hash
+	h.SetSeed(index.seed)
+	for _, d := range s.Documents {
+		fmt.Fprintf(&h, "%s %d %s", printer.ObjectName(d), d.Generation, d.Status)
+	}
+	fmt.Fprint(&h, s.Problems)
+	if index.hash = h.Sum64(); last != nil && last.hash == index.hash {
+		index = last.documentIndex
+	} else if index.parse(s); last != nil {
+		c.objects.expire()
+	}
+	s.Documents = nil
+	return &statusIndex{s, index}, nil
+}
+
+func (x *documentIndex) parse(s Status) {
+	x.parts = make(map[object.Key][]printer.ConditionGroup, len(s.Documents))
+	codes := newCatalog()
+	for _, d := range s.Documents {
+		k := object.Key{Kind: object.Kind(d.Kind), Namespace: d.Namespace, Name: d.Name}
+		parts, err := printer.Parts(d)
+		if err != nil {
+			x.faults = append(x.faults, Problem{Object: k.String(), Message: "cannot parse the status: " + err.Error(), Fix: "Use the aetherctl of the installed version."})
+		}
+		x.parts[k] = parts
+		for _, f := range printer.Faults(parts) {
+			x.faults = append(x.faults, codes.problemOf(k, f))
+		}
+	}
+}
+
+// objectIndex is the result of an analysis, prepared for the views.
+type objectIndex struct {
+	Objects
+	routes   []trace.RouteSpec
+	services []object.Key // sorted
+	findings []Problem
+
+	graph sync.Mutex // guards the routing graph of Translation, which computes results on demand
+}
+
+func (c *Console) loadObjects(ctx context.Context, _ *objectIndex) (*objectIndex, error) {
+	c.status.read(ctx) // the status is enough for a first page, so it gets the processors first
+	o, err := c.source.Objects(ctx)
+	if err != nil {
+		return nil, err
+	}
+	x := &objectIndex{Objects: o, routes: trace.RouteSpecs(o.Translation), findings: newCatalog().problemsOf(o.Translation.Findings)}
+	x.services = slices.DeleteFunc(slices.Collect(maps.Keys(o.Translation.Objects)), func(k object.Key) bool {
+		return k.Kind != object.Service || o.Translation.Stubs[k]
+	})
+	slices.SortFunc(x.services, object.Key.Compare)
+	return x, nil
+}
+
+// readObjects is like read, and also reports the kinds and settings that the user may not see.
+func (c *Console) readObjects(ctx context.Context, p *page, lacks string) *objectIndex {
+	o := read(ctx, p, c.objects, lacks)
+	if o == nil {
+		return nil
+	}
+	byReason := map[string][]string{}
+	for kind, why := range o.Translation.Config.Unlisted {
+		byReason[why] = append(byReason[why], string(kind))
+	}
+	for _, why := range slices.Sorted(maps.Keys(byReason)) {
+		slices.Sort(byReason[why])
+		p.note(warning, "The page does not reflect objects of the kind %s: %s.", report.Abbreviate(byReason[why]), why)
+	}
+	for _, text := range o.Warnings {
+		p.note(warning, "%s", sentence(text))
+	}
+	return o
+}

@@ -1,0 +1,197 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/key"
+)
+
+// shownNamespaces limits the namespaces on the first page of the view. A search finds the others.
+const shownNamespaces = 12
+
+// meshPage shows the graph of a namespace or a Service, or else lists them.
+type meshPage struct {
+	Namespace, Service string // Service is namespace/name
+	Error              string
+
+	Graph    *graph
+	Calls    []*call
+	Empty    string // why there are no calls
+	Pods     string // sums up their membership
+	Unmeshed []podGroup
+
+	Search     string
+	Namespaces []*place
+	Omitted    int // namespaces
+	Services   []*place
+	Pager      pager
+}
+
+// place is a namespace or a Service, with the traffic that it receives.
+type place struct {
+	Name                 string
+	Mode                 badge // set for a namespace
+	Services             int
+	Rate, Failed, Denied float64 // per second
+	Connections          int
+}
+
+// podGroup holds the pods that are outside the mesh, or have a problem, for the same reason.
+type podGroup struct {
+	Reason, Message string
+	Pods            []string
+}
+
+func (c *Console) meshView(ctx context.Context, p *page) meshPage {
+	p.Title = "Mesh"
+	v := meshPage{Namespace: p.query.Get("namespace"), Service: p.query.Get("service"), Search: p.query.Get("q")}
+	if c.source.Workloads == nil {
+		p.note(neutral, "Standalone mode has no mesh, so the view shows only the calls of Gateways.")
+	}
+	c.traffic.want()
+	if v.Namespace == "" && v.Service == "" {
+		c.status.want() // a change of status reloads the objects
+		v.listPlaces(p, c.readObjects(ctx, p, "Services without traffic"), c.readTraffic(ctx, p))
+		return v
+	}
+	service, isService := key.ParseName(v.Service)
+	if v.Namespace = cmp.Or(service.Namespace, v.Namespace); v.Service != "" && !isService || len(validation.IsDNS1123Label(v.Namespace)) > 0 {
+		v.Error, p.status = fmt.Sprintf("%q is not the name of a namespace, or of a Service as NAMESPACE/NAME.", cmp.Or(v.Service, v.Namespace)), http.StatusBadRequest
+		return v
+	}
+	p.Title = "Mesh: " + cmp.Or(v.Service, v.Namespace)
+	var pods []Workload
+	if c.source.Workloads != nil {
+		w := read(ctx, p, c.workloads.get(v.Namespace), "their membership and the Services of callers")
+		for _, text := range w.Warnings {
+			p.note(warning, "%s", sentence(text))
+		}
+		pods = w.Pods
+	}
+	calls := newCallSet(v.Namespace, pods).collect(c.readTraffic(ctx, p).Report, v.Service)
+	v.Graph = drawGraph(calls, v.Namespace, v.Service)
+	v.Calls, v.Pager = paginate(p, "mesh", calls)
+	v.describePods(pods, service.Name)
+	return v
+}
+
+// describePods sums up the pods of the namespace, or the meshed ones of a Service, and explains an empty graph.
+func (v *meshPage) describePods(pods []Workload, service string) {
+	var meshed, strict int
+	for _, w := range pods {
+		if w.Meshed && (service == "" || slices.Contains(w.Services, service)) {
+			if meshed++; w.MTLS == mesh.MTLSStrict {
+				strict++
+			}
+		}
+		if w.Reason == "" || w.Reason == string(mesh.Finished) {
+			continue
+		}
+		i := slices.IndexFunc(v.Unmeshed, func(g podGroup) bool { return g.Reason == w.Reason })
+		if i < 0 {
+			i, v.Unmeshed = len(v.Unmeshed), append(v.Unmeshed, podGroup{Reason: w.Reason, Message: w.Message})
+		}
+		v.Unmeshed[i].Pods = append(v.Unmeshed[i].Pods, w.Name)
+	}
+	if len(pods) > 0 {
+		v.Pods = fmt.Sprintf("%s in the mesh, %s in strict mode", plural(meshed, "pod"), count(strict))
+	}
+	v.Empty = "No Gateway or meshed pod has called it in the last 10 s. Callers outside the mesh are not shown."
+	switch {
+	case meshed > 0 || len(pods) == 0:
+	case service != "":
+		v.Empty += " The Service selects no meshed pod."
+	default:
+		v.Empty += " No pod of the namespace is in the mesh; the reasons follow."
+	}
+}
+
+// listPlaces lists the namespaces and Services that match the search. o may be nil.
+func (v *meshPage) listPlaces(p *page, o *objectIndex, traffic *trafficHistory) {
+	namespaces, services := map[string]*place{}, map[string]*place{}
+	in := func(name string) *place {
+		namespace, _, _ := strings.Cut(name, "/")
+		if namespaces[namespace] == nil {
+			namespaces[namespace] = &place{Name: namespace, Mode: o.meshMode(namespace)}
+		}
+		return namespaces[namespace]
+	}
+	add := func(service string, change func(*place)) {
+		if service != "" && services[service] == nil {
+			services[service] = &place{Name: service}
+			in(service).Services++
+		}
+		if service != "" {
+			change(services[service])
+			change(in(service))
+		}
+	}
+	if o != nil {
+		if o.Translation.Config.Live && o.Translation.Config.Mesh == analyze.MeshDisabled {
+			p.note(neutral, "The mesh is not enabled, so the view shows only the calls of Gateways. The Helm value mesh.enabled turns it on.")
+		}
+		for _, k := range o.services {
+			add(k.Namespace+"/"+k.Name, func(*place) {})
+		}
+	}
+	for _, r := range traffic.Services {
+		add(r.Service, func(at *place) {
+			at.Rate, at.Failed = at.Rate+r.RequestsPerSecond, at.Failed+r.RequestsPerSecond*(1-r.SuccessRate)
+		})
+	}
+	for _, r := range traffic.TCP {
+		add(r.Service, func(at *place) { at.Connections += int(r.Open) })
+	}
+	for _, r := range traffic.Denials {
+		if name := cmp.Or(r.Service, r.Peer, r.Client); name != "" && !r.Audited {
+			in(name).Denied += r.PerSecond
+		}
+	}
+	found := searchPlaces(namespaces, v.Search)
+	v.Namespaces = found[:min(len(found), shownNamespaces)]
+	v.Omitted = len(found) - len(v.Namespaces)
+	v.Services, v.Pager = paginate(p, "mesh", searchPlaces(services, v.Search))
+}
+
+// searchPlaces sorts the places with traffic first, and otherwise by name, so that rows do not move with each rate.
+func searchPlaces(places map[string]*place, search string) []*place {
+	words := searchWords(search)
+	isIdle := func(at *place) int {
+		if at.Rate > 0 || at.Connections > 0 || at.Denied > 0 {
+			return 0
+		}
+		return 1
+	}
+	found := slices.DeleteFunc(slices.Collect(maps.Values(places)), func(at *place) bool { return !matches(at.Name, words) })
+	slices.SortFunc(found, func(a, b *place) int { return cmp.Or(isIdle(a)-isIdle(b), cmp.Compare(a.Name, b.Name)) })
+	return found
+}
+
+// meshMode describes the labels of a namespace. o may be nil.
+func (o *objectIndex) meshMode(namespace string) badge {
+	if o == nil {
+		return badge{neutral, "Unknown"}
+	}
+	switch ns := o.Translation.Objects[object.Key{Kind: object.Namespace, Name: namespace}]; {
+	case o.Translation.Config.Mesh == analyze.MeshDisabled:
+	case ns == nil || o.Translation.Config.Unlisted[object.Namespace] != "":
+		return badge{neutral, "Unknown"}
+	case ns.GetLabels()[mesh.ManagedLabel] != "true":
+	case mesh.IsStrict(ns.GetLabels()):
+		return badge{good, "Strict mTLS"}
+	default:
+		return badge{good, "Permissive mTLS"}
+	}
+	return badge{neutral, "Not meshed"}
+}

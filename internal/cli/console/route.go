@@ -1,0 +1,121 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/trace"
+)
+
+// shownProxies limits the proxies on the page of a route. A route in the mesh has one for each node.
+const shownProxies = 20
+
+type routePage struct {
+	Name     string
+	Route    *route // nil if it is not known
+	HasTap   bool   // its traffic consists of requests
+	Problems []*problemGroup
+	Traffic  []top.RequestRow
+	Sites    []trace.Site
+
+	Conditions     []condition
+	Proxies        []acceptance // the worst first
+	Accepted, Sent int          // the numbers of proxies
+}
+
+type condition struct {
+	metav1.Condition
+	Parent string
+	Tone   tone
+}
+
+// acceptance is the state of a route in one proxy or agent.
+type acceptance struct {
+	fleet.Proxy
+	State  badge
+	Detail string
+}
+
+func (c *Console) routeView(ctx context.Context, p *page) routePage {
+	v := routePage{Name: p.query.Get("name")}
+	p.Title, p.Section = cmp.Or(v.Name, "Route"), "routes"
+	all, s, o := c.readRoutes(ctx, p, "rules, policies and proxies")
+	k, _ := object.ParseKey(v.Name) // no route has the zero key
+	i := slices.IndexFunc(all, func(r *route) bool { return r.Key == k })
+	if i < 0 {
+		if len(p.Notices) == 0 {
+			p.status = http.StatusNotFound
+		}
+		return v
+	}
+	v.Route, v.HasTap, v.Problems, v.Traffic = all[i], hasRequests(k.Kind), group(all[i].Problems, pageSize), c.readTraffic(ctx, p).byRoute()[k]
+	var info trace.RouteInfo
+	if o != nil {
+		o.graph.Lock()
+		defer o.graph.Unlock()
+		info = trace.DescribeRoute(o.Translation, k)
+	}
+	if v.Sites = info.Sites; s == nil {
+		return v
+	}
+	for _, part := range s.parts[k] {
+		for _, cond := range part.Conditions {
+			t := bad
+			if printer.IsHealthy(cond) {
+				t = good
+			} else if cond.Status == metav1.ConditionUnknown {
+				t = neutral
+			}
+			v.Conditions = append(v.Conditions, condition{cond, part.Part, t})
+		}
+	}
+	v.addProxies(s.Proxies, info.Requirements)
+	return v
+}
+
+func hasRequests(kind object.Kind) bool {
+	return kind == object.HTTPRoute || kind == object.GRPCRoute || kind == object.Ingress
+}
+
+func (v *routePage) addProxies(proxies []fleet.Proxy, requirements []report.Requirement) {
+	needs := map[string][]resource.Name{} // by scope
+	for _, r := range requirements {
+		needs[r.Scope.String()] = append(needs[r.Scope.String()], r.Resources...)
+	}
+	for _, p := range proxies {
+		if names, concerned := needs[p.ScopeName]; concerned {
+			a := acceptanceOf(p, names)
+			if v.Proxies = append(v.Proxies, a); a.State.Tone == good {
+				v.Accepted++
+			}
+		}
+	}
+	slices.SortFunc(v.Proxies, func(a, b acceptance) int { return cmp.Or(b.State.Tone.rank()-a.State.Tone.rank(), cmp.Compare(a.ID, b.ID)) })
+	v.Sent, v.Proxies = len(v.Proxies), v.Proxies[:min(len(v.Proxies), shownProxies)]
+}
+
+// acceptanceOf says whether a proxy serves the current version of some resources.
+func acceptanceOf(p fleet.Proxy, needs []resource.Name) acceptance {
+	rejected := slices.IndexFunc(p.Refused, func(r resource.Rejection) bool { return slices.Contains(needs, r.Name) })
+	switch {
+	case !p.Connected:
+		return acceptance{p, badge{warning, "Disconnected"}, "It serves its last configuration, if it runs."}
+	case rejected >= 0:
+		return acceptance{p, badge{bad, "Rejected"}, p.Refused[rejected].Detail}
+	case slices.ContainsFunc(p.Pending, func(n resource.Name) bool { return slices.Contains(needs, n) }):
+		return acceptance{p, badge{neutral, "Pending"}, "Envoy has not activated the route yet."}
+	case !p.Current:
+		return acceptance{p, badge{neutral, "Updating"}, "It has not confirmed the latest configuration."}
+	}
+	return acceptance{p, badge{good, "Accepted"}, ""}
+}

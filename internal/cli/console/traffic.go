@@ -1,0 +1,100 @@
+package console
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"aether.io/aether/internal/cli/console/diagram"
+	"aether.io/aether/internal/cli/top"
+)
+
+const (
+	// historyLength is the period of the charts. Traffic is read for as long after the last page view.
+	historyLength = 15 * time.Minute
+	// maxGap is the longest time between samples that a line bridges.
+	maxGap = 90 * time.Second
+)
+
+// trafficHistory holds the last report and the totals of earlier ones. It is immutable.
+type trafficHistory struct {
+	top.Report
+	samples []sample // oldest first
+}
+
+type sample struct {
+	at    time.Time
+	total top.RequestRow
+}
+
+func (c *Console) loadTraffic(ctx context.Context, last *trafficHistory) (*trafficHistory, error) {
+	report, err := c.source.Traffic(ctx)
+	next, now := &trafficHistory{Report: report}, time.Now()
+	if last != nil {
+		next.samples = slices.DeleteFunc(slices.Clone(last.samples), func(s sample) bool { return now.Sub(s.at) > historyLength })
+	}
+	if s := (sample{at: now}); err == nil && report.Sources > 0 {
+		if report.Total != nil {
+			s.total = *report.Total
+		}
+		next.samples = append(next.samples, s)
+	}
+	return next, err
+}
+
+// readTraffic is like read, and also reports the proxies whose traffic is missing. The result is not nil.
+func (c *Console) readTraffic(ctx context.Context, p *page) *trafficHistory {
+	r := c.traffic.read(ctx)
+	switch h := explain(p, c.traffic, r, "rates and latency"); {
+	case h == nil:
+		return &trafficHistory{}
+	case r.err == nil && h.Time.IsZero():
+		p.Loading = true
+		p.note(neutral, "Measuring traffic. The first rates appear within seconds.")
+	case r.err == nil:
+		noteGaps(p, h.Incomplete)
+	}
+	return r.value
+}
+
+func noteGaps(p *page, gaps []top.Gap) {
+	for _, g := range gaps {
+		p.note(warning, "The traffic of %s is missing in part or in full: %s", g.Source, g.Message)
+	}
+}
+
+// chart shows two series over time. The second is drawn with dashes.
+type chart struct {
+	diagram.Chart
+	Title  string
+	Legend [2]legend
+}
+
+type legend struct{ Name, Value string }
+
+// charts returns nothing before the first sample.
+func (h *trafficHistory) charts() []chart {
+	if len(h.samples) == 0 {
+		return nil
+	}
+	var all, failed, p50, p99 []diagram.Point
+	for _, s := range h.samples {
+		all = append(all, diagram.Point{At: s.at, Value: s.total.RequestsPerSecond})
+		failed = append(failed, diagram.Point{At: s.at, Value: s.total.RequestsPerSecond * (1 - s.total.SuccessRate)})
+		if s.total.P50 != nil && s.total.P99 != nil {
+			p50, p99 = append(p50, diagram.Point{At: s.at, Value: *s.total.P50}), append(p99, diagram.Point{At: s.at, Value: *s.total.P99})
+		}
+	}
+	from, to := h.samples[0].at, h.samples[len(h.samples)-1].at
+	current := func(name string, points []diagram.Point, format func(float64) string) legend {
+		if len(points) == 0 || !points[len(points)-1].At.Equal(to) {
+			return legend{name, "–"}
+		}
+		return legend{name, format(points[len(points)-1].Value)}
+	}
+	axis := diagram.Axis{From: from, To: to, MaxGap: maxGap}
+	return []chart{
+		{diagram.Plot(axis, all, failed), "Requests per second", [2]legend{current("All", all, rate), current("Failed", failed, rate)}},
+		{diagram.Plot(axis, p50, p99), "Latency in ms", [2]legend{current("p50", p50, latency), current("p99", p99, latency)}},
+	}
+}

@@ -1,0 +1,174 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/console"
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/standalone"
+	"aether.io/aether/internal/cli/tap"
+	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/routing/trace"
+)
+
+// consoleSource gives the console the results of the other commands.
+type consoleSource struct {
+	instance *instance
+	at       target
+
+	fleet     topFleet
+	measuring bool // fleet has started
+}
+
+func (s *consoleSource) functions() console.Source {
+	source := console.Source{
+		Location: s.location(), Status: s.status, Components: s.components, Objects: s.objects, Traffic: s.traffic,
+		Tap: func(filter tap.Filter) console.Tap {
+			f := s.instance.tap(filter)
+			return console.Tap{Poll: f.poll, Close: f.close}
+		},
+	}
+	if s.instance.cluster != nil {
+		source.Checks, source.Workloads = s.checks, s.workloads
+	}
+	return source
+}
+
+func (s *consoleSource) location() string {
+	if s.instance.cluster != nil {
+		return s.instance.cluster.Location()
+	}
+	return "the standalone instance for " + filepath.Base(s.instance.settings.Dir)
+}
+
+// current returns the instance with its present settings, because a standalone instance may have restarted.
+func (s *consoleSource) current() *instance {
+	i := *s.instance
+	if i.cluster == nil {
+		if settings, err := standalone.ReadSettings(i.dir); err == nil {
+			i.settings = settings
+		}
+	}
+	return &i
+}
+
+func (s *consoleSource) status(ctx context.Context) (console.Status, error) {
+	i := s.current()
+	f, err := i.findings(ctx)
+	if err != nil {
+		return console.Status{}, i.explain(err)
+	}
+	out := console.Status{Documents: f.docs, Proxies: f.proxies, Problems: consoleProblems(f.withIngressNotes())}
+	if err := i.controller.Get(ctx, inspect.CAPath, &out.CA); err != nil && !errors.Is(err, inspect.ErrNoPage) {
+		return out, i.explain(err)
+	}
+	return out, nil
+}
+
+// consoleProblems returns the problems that neither a status nor the list of proxies shows.
+func consoleProblems(f findings) (list []console.Problem) {
+	for _, p := range filter(f.problems, func(p problem) bool { return p.Severity != ignored }) {
+		list = append(list, console.Problem{
+			Warning: p.Severity == warning, Title: "the controller reports a problem", Object: p.Object, File: p.File, Path: p.Path, Message: p.Message,
+			Fix: `Remove the cause that the message names. The controller's log has details, and "aetherctl get processes" locates it.`,
+		})
+	}
+	for _, o := range f.idle {
+		if f.settled {
+			list = append(list, console.Problem{
+				Warning: true, Title: "an object has no effect", Object: o, Message: printer.NoEffectReason(o, f.parents[o]),
+				Fix: "Correct the reference, unless the object is meant for another controller.",
+			})
+		}
+	}
+	for _, text := range f.unseen {
+		list = append(list, console.Problem{Title: "a controller replica does not report", Message: text, Fix: `Read its log, which "aetherctl get processes" locates.`})
+	}
+	return list
+}
+
+func (s *consoleSource) components(ctx context.Context) ([]console.Component, error) {
+	i, list := s.current(), []console.Component{}
+	if i.cluster == nil {
+		runs := map[string]bool{}
+		for _, p := range i.processes() {
+			runs[p.Name] = p.Running
+		}
+		return append(list, console.Component{Role: console.Controller, Name: "the controller", Ready: runs["controller"], State: "not running"},
+			console.Component{Role: console.Proxy, Name: "the proxy", Ready: runs["proxy"] && runs["envoy"], State: "not running"}), nil
+	}
+	for role, listPods := range map[console.Role]func(context.Context) ([]remote.Pod, error){
+		console.Controller: i.cluster.Controllers, console.Proxy: i.cluster.Proxies, console.Agent: i.cluster.Agents, console.Registrar: i.cluster.Registrars,
+	} {
+		pods, err := listPods(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range pods {
+			list = append(list, console.Component{Role: role, Name: p.Name, Ready: p.Ready, State: p.State})
+		}
+	}
+	return list, nil
+}
+
+func (s *consoleSource) objects(ctx context.Context) (console.Objects, error) {
+	a := &analysis{at: s.at, c: analyze.Config{ReleaseNamespace: cmp.Or(s.at.release, remote.DefaultNamespace)}}
+	var files []string
+	if i := s.current(); i.cluster == nil {
+		files = []string{i.settings.Dir}
+		a.c.Standalone, a.c.Complete, a.c.PortOffset, a.c.Assumed.Disabled = true, true, uint32(i.settings.PortOffset), true
+	}
+	var warnings strings.Builder
+	translation, err := a.translate(ctx, files, nil, &warnings)
+	return console.Objects{
+		Translation: translation, Warnings: warningLines(warnings.String()),
+		Trace: func(ctx context.Context, q trace.Query) (*trace.Result, error) { return a.trace(ctx, translation, q) },
+	}, err
+}
+
+// warningLines splits the warnings that a command would print.
+func warningLines(stderr string) (lines []string) {
+	for line := range strings.Lines(stderr) {
+		lines = append(lines, strings.TrimSpace(strings.TrimPrefix(line, "aetherctl: ")))
+	}
+	return lines
+}
+
+func (s *consoleSource) traffic(ctx context.Context) (top.Report, error) {
+	if s.measuring {
+		return s.fleet.refresh(ctx, top.Filter{})
+	}
+	err := s.fleet.start(ctx)
+	s.measuring = err == nil
+	return top.Report{}, err
+}
+
+func (s *consoleSource) checks(ctx context.Context) (check.Report, error) {
+	client, current, err := s.at.client()
+	if err != nil {
+		return check.Report{}, err
+	}
+	return check.Run(ctx, check.Config{Remote: remote.Config{Client: client, Namespace: s.at.release, Context: current}})
+}
+
+func (s *consoleSource) workloads(ctx context.Context, namespace string) (console.Workloads, error) {
+	var warnings strings.Builder
+	list, err := listWorkloads(ctx, s.instance, namespace, &warnings)
+	out := console.Workloads{Warnings: warningLines(warnings.String())}
+	for _, w := range list {
+		pod := console.Workload{Name: w.Name, ServiceAccount: w.ServiceAccount, Meshed: w.Meshed, MTLS: w.MTLS, Reason: w.Reason, Message: w.Message}
+		for _, port := range w.Ports {
+			pod.Services = append(pod.Services, port.Service)
+		}
+		out.Pods = append(out.Pods, pod)
+	}
+	return out, err
+}
