@@ -101,10 +101,10 @@ static: check-generate lint cross-check generator-test lint-workflows ## run the
 
 .PHONY: e2e
 e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
-	@$(STAGES) e2e-programs -- cluster-self-test -- 'installed-test upgrade-test' 'apiserver-test chart-test'
+	@$(STAGES) e2e-programs -- cluster-self-test -- 'installed-test upgrade-test' 'lint-console apiserver-test chart-test'
 
 .PHONY: e2e-programs
-e2e-programs: component-programs cluster-programs cluster-packages
+e2e-programs: component-programs cluster-programs cluster-packages console-tools
 
 .PHONY: e2e-full
 e2e-full: e2e ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, mesh conformance with HTTP on demand, the production profile, cert-manager, two clusters, chaos and long-test
@@ -273,7 +273,7 @@ cluster-self-test: cluster-programs cluster-down ## e2e stage: test the test clu
 	$(CLUSTER_TEST) -p 1 $(TESTFLAGS) $(SELF_TESTS)
 
 .PHONY: apiserver-test
-apiserver-test: build cluster-programs envoy ## e2e stage: run the tests that start their own API server
+apiserver-test: build cluster-programs envoy console-tools ## e2e stage: run the tests that start their own API server
 	$(CLUSTER_TEST) -p 2 -parallel 3 -skip '^TestPods' $(TESTFLAGS) $(SLOWEST) $(filter-out $(SELF_TESTS) $(SLOWEST),$(sort $(dir $(CLUSTER_FILES))))
 
 .PHONY: upgrade-test
@@ -293,7 +293,7 @@ chart-test-in-namespace:
 	@$(call on-new-cluster,pods-test PODS=$(CHART_PODS))
 
 .PHONY: pods-test
-pods-test: cluster-programs ## run the tests that need Aether's pods (after cluster-up; PODS=packages)
+pods-test: cluster-programs console-tools ## run the tests that need Aether's pods (after cluster-up; PODS=packages)
 	$(CLUSTER_TEST) -p 1 -run '^TestPods' -skip '^TestPodsLong' $(TESTFLAGS) $(PODS)
 
 .PHONY: long-pods-test

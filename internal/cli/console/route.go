@@ -20,6 +20,8 @@ import (
 // shownProxies limits the proxies on the page of a route. A route in the mesh has one for each node.
 const shownProxies = 20
 
+const grpcRoute object.Kind = "GRPCRoute"
+
 type routePage struct {
 	Name     string
 	Route    *route // nil if it is not known
@@ -84,7 +86,7 @@ func (c *Console) routeView(ctx context.Context, p *page) routePage {
 }
 
 func hasRequests(kind object.Kind) bool {
-	return kind == object.HTTPRoute || kind == object.GRPCRoute || kind == object.Ingress
+	return kind == object.HTTPRoute || kind == grpcRoute || kind == object.Ingress
 }
 
 func (v *routePage) addProxies(proxies []fleet.Proxy, requirements []report.Requirement) {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/trace"
 )
 
@@ -120,7 +119,7 @@ func (o *objectIndex) examples() (urls []string) {
 	o.graph.Lock()
 	defer o.graph.Unlock()
 	for _, r := range o.routes[:min(len(o.routes), 3*shownExamples)] {
-		if r.Key.Kind == object.GRPCRoute || len(urls) == shownExamples {
+		if r.Key.Kind == grpcRoute || len(urls) == shownExamples {
 			continue
 		}
 		for _, s := range trace.DescribeRoute(o.Translation, r.Key).Sites {

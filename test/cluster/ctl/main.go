@@ -3,6 +3,7 @@
 //	ctl [-dir DIR] [-spire] programs                     download or build the cluster's binaries
 //	ctl component-programs                               build the binaries that component tests need
 //	ctl packages                                         install the Debian packages that nodes need
+//	ctl browser                                          install the Debian packages that the console's checks need
 //	ctl [-dir DIR] [-spire] [-nodes N] up                start the cluster
 //	ctl [-dir DIR] -envoy FILE prepare                   provide Helm and stand-ins for public images
 //	ctl [-dir DIR] [-spire] [-mesh] [-envoy FILE] [-values FILE] [-revision REVISION] install
@@ -69,6 +70,8 @@ func run(ctx context.Context, args []string) error {
 		return componentPrograms(ctx)
 	case "packages":
 		return cluster.InstallPackages(ctx, profile, os.Stderr)
+	case "browser":
+		return cluster.InstallCommands(ctx, map[string]string{"chromium": "chromium", "chromedriver": "chromium-driver", "npm": "npm"}, os.Stderr)
 	case "up":
 		if err := cluster.Up(ctx, cluster.Config{Root: ".", Dir: *dir, Nodes: *nodes, Profile: profile, Out: os.Stderr}); err != nil {
 			return err

@@ -98,8 +98,14 @@ func (r *Rig) createNamespace() {
 // test's first one, and its state is logged if the test fails.
 func (r *Rig) NewNamespace(name string) *Rig {
 	r.Helper()
+	return r.NewNamespaceNamed(r.Namespace + "-" + name)
+}
+
+// NewNamespaceNamed is like NewNamespace, but takes the whole name.
+func (r *Rig) NewNamespaceNamed(name string) *Rig {
+	r.Helper()
 	out := *r
-	out.Namespace = r.Namespace + "-" + name
+	out.Namespace = name
 	out.createNamespace()
 	r.Cleanup(func() {
 		if r.Failed() {

@@ -1,0 +1,160 @@
+//go:build cluster
+
+// Package console_test drives the console of a standalone instance in Chromium. test/e2e/mesh covers a cluster.
+package console_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"aether.io/aether/test/framework/chromium"
+	"aether.io/aether/test/framework/console"
+	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/freeport"
+	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
+	"aether.io/aether/test/framework/wait"
+)
+
+const (
+	httpPort = 8080
+
+	hostileFile  = "<iframe>'&.yaml"
+	hostileName  = "<script>alert(1)</script>"
+	hostileRoute = "{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: '" + hostileName + "'}, spec: {}}"
+	hostilePath  = "/cart/<img/src=x/onerror=alert(1)>"
+)
+
+// start runs a standalone instance with the given files.
+func start(t testing.TB, files map[string]string) (in *instance.Instance, offset int) {
+	t.Helper()
+	dir := must.Get(os.MkdirTemp("", "ae"))(t) //nolint:usetesting // Unix socket paths are limited to 107 bytes
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	must.NoError(t, os.Mkdir(filepath.Join(dir, "shop"), 0o700))
+	for name, text := range files {
+		must.NoError(t, os.WriteFile(filepath.Join(dir, "shop", name), []byte(text), 0o600))
+	}
+	offset = must.Get(freeport.Offset(httpPort, httpPort+1))(t)
+	in = must.Get(instance.Start(t.Context(), instance.Config{
+		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t), Dir: filepath.Join(dir, "shop"), StateDir: filepath.Join(dir, "state"),
+		Offset: offset, Args: []string{"--drain=0"},
+	}))(t)
+	t.Cleanup(func() { _ = in.Stop() })
+	return in, offset
+}
+
+func aetherctl(t testing.TB, in *instance.Instance, command string) *exec.Cmd {
+	return exec.Command(programs.Path(t, "aetherctl"), command, "--state-dir", in.State.Root())
+}
+
+// sendTraffic repeats some requests until the test ends. They carry credentials that no page may show.
+func sendTraffic(t *testing.T, port int) {
+	done := make(chan struct{})
+	t.Cleanup(func() { <-done })
+	go func() {
+		defer close(done)
+		client := &http.Client{Timeout: 5 * time.Second}
+		for tick := time.Tick(100 * time.Millisecond); t.Context().Err() == nil; <-tick {
+			for _, q := range [][3]string{{"shop", "/", "200"}, {"shop", hostilePath, "503"}, {"blog", "/posts/1", "200"}} {
+				req := &http.Request{
+					URL: &url.URL{Scheme: "http", Host: fmt.Sprint("127.0.0.1:", port), Opaque: q[1], RawQuery: "key=s3cret"}, Host: q[0] + ".example.com",
+					Header: http.Header{"Echo-Status": {q[2]}, "Authorization": {"Bearer s3cret"}},
+				}
+				if resp, err := client.Do(req.WithContext(t.Context())); err == nil {
+					_ = resp.Body.Close()
+				}
+			}
+		}
+	}()
+}
+
+func TestConsole(t *testing.T) {
+	backend := must.Get(echo.Start(context.Background(), echo.Config{Name: "shop"}))(t)
+	t.Cleanup(backend.Close)
+	shop := strings.ReplaceAll(string(must.Get(os.ReadFile("testdata/shop.yaml"))(t)), "PORT", fmt.Sprint(backend.Port))
+	in, offset := start(t, map[string]string{"shop.yaml": shop, hostileFile: hostileRoute})
+	sendTraffic(t, httpPort+offset)
+	address, stop := console.Start(t, aetherctl(t, in, "console"))
+	w := console.Open(t, address)
+
+	w.Visit("", "errors", hostileName, hostileFile, `<img src=x onerror=alert(1)>\u202egnp`, "Fix",
+		"Controllers Healthy 1 of 1 ready", "Proxies Healthy", "Certificate authority Healthy", "Requests per second", "default/shop HTTPRoute Gateway default/web")
+	w.Audit()
+	routes(w)
+	traces(w, offset)
+
+	w.Visit("mesh", "Standalone mode has no mesh", "default/shop")
+	w.Audit()
+	w.Click(`a[href="mesh?namespace=default"]`)
+	w.Shows("Gateway default/web default/shop:80 plaintext", "% failed")
+	w.Audit()
+	w.Visit("mesh?service=default/"+url.QueryEscape("<iframe>"), "default/<iframe>", "No Gateway or meshed pod has called it")
+	w.Audit()
+
+	requests(t, w)
+
+	// An open page follows an edit, and says when its data is missing.
+	w.Visit("routes?show=problems", "hostile HTTPRoute")
+	must.NoError(t, os.Remove(filepath.Join(in.Dir, hostileFile)))
+	must.Get(in.Write("shop.yaml", strings.Replace(shop, `<img src=x onerror=alert(1)>\u202Egnp`, "shop", 1)))(t)
+	w.Shows("No route matches the search")
+	w.Visit("", "No problems Health")
+	must.NoError(t, in.Stop())
+	w.Shows("Cannot read the controller's status", "no instance is running", "Controllers Down", "No problems in the parts that were read")
+	w.Audit()
+	stop()
+	w.Shows("This page is out of date")
+}
+
+// routes uses only the keyboard.
+func routes(w *console.Window) {
+	w.Press(strings.Repeat(chromium.Tab, 4) + chromium.Enter) // the link that skips, the logo, Overview and Routes
+	w.Shows("blog Ingress in default Serving blog.example.com shop", "db TCPRoute in default Serving", "hostile HTTPRoute in default Error", "100%", " ms")
+	w.Audit()
+	w.Press("/shop.example default/shop")
+	w.Shows("routes?q=shop.example+default%2Fshop", "1 of ")
+	w.Press(chromium.Tab + chromium.Tab + chromium.Enter)
+	w.Shows("PathPrefix /cart", "TrafficPolicy/default/cart-limit on HTTPRoute/default/shop, section cart rateLimits", "default/shop:80 1 endpoint",
+		"1 of 1 have accepted the route", "Gateway default/web")
+	w.Audit()
+	w.Visit("route?name=HTTPRoute/default/hostile", `x-user="><marquee>header</marquee>`, "500 from the proxy", "ResolvedRefs False")
+	w.Audit()
+	w.Visit("route?name=Ingress/default/blog", "Prefix /posts", "default/shop:80", "1 of 1 have accepted the route")
+	w.Visit("route?name=TCPRoute/default/db", "listener db", "All connections", "default/shop:80", "1 of 1 have accepted the route")
+}
+
+func traces(w *console.Window, offset int) {
+	w.Visit("trace", "http://shop.example.com:8080/cart")
+	w.Press(fmt.Sprintf("/shop.example.com:%d/cart/7", httpPort+offset) + chromium.Enter)
+	w.Shows("The request reaches a backend", "Listener http", "Rule HTTPRoute/default/shop PathPrefix /cart", "TrafficPolicy/default/cart-limit", "default/shop:80",
+		`No match on headers It needs header x-user="><marquee>header</marquee>`, "Lower precedence")
+	w.Audit()
+	w.Visit("trace?url=http://other.example.com:8080", "The proxy responds with 404", "No rule")
+	w.Visit("trace?url="+url.QueryEscape(`http://"><iframe>`), "Invalid URL")
+	w.Audit()
+}
+
+func requests(t *testing.T, w *console.Window) {
+	w.Visit("requests", "Ingress/default/blog", "Service/default/shop")
+	w.Audit()
+	w.Click(`a[href*="HTTPRoute"]`)
+	w.Shows("200 GET shop.example.com/ Gateway default/web default/shop", "503 GET shop.example.com/cart/", "onerror=alert(1)")
+	w.Audit()
+	w.Visit("requests?of=Service/default/shop&status=5xx", "503 GET")
+	if page := w.Value("document.documentElement.outerHTML"); strings.Contains(page, "s3cret") || strings.Contains(page, "/posts") {
+		t.Errorf("the page has a credential, or a request with another status:\n%s", page)
+	}
+	first := w.Text()
+	wait.Until(t, "further requests", func() bool { return w.Text() != first })
+	w.Visit("requests?of=Ingress/default/blog&status=5xx", "has traffic, but no response has had the status 5xx")
+	w.Visit("requests?of=HTTPRoute/default/absent", "HTTPRoute/default/absent does not exist")
+}
