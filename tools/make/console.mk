@@ -15,7 +15,7 @@ console-tools:
 .PHONY: lint-console
 lint-console: console-tools ## e2e stage: type-check and lint the console's scripts and style sheets (needs Node.js)
 	$(CONSOLE_TOOLS)/node_modules/.bin/tsc --project tools/console
-	$(CONSOLE_TOOLS)/node_modules/.bin/biome ci --error-on-warnings --config-path tools/console/biome.json internal/cli/console/assets
+	$(CONSOLE_TOOLS)/node_modules/.bin/biome ci --colors off --error-on-warnings --config-path tools/console/biome.json internal/cli/console/assets
 
 .PHONY: screenshots
 screenshots: ## regenerate the console's screenshots in docs/images/console (needs root; removes a running test cluster)

@@ -25,7 +25,9 @@ const (
 	unknownParty partyKind = "Unknown"
 )
 
-func (p party) compare(o party) int { return cmp.Or(cmp.Compare(p.Name, o.Name), cmp.Compare(p.Kind, o.Kind)) }
+func (p party) compare(o party) int {
+	return cmp.Or(cmp.Compare(p.Name, o.Name), cmp.Compare(p.Kind, o.Kind))
+}
 
 // Link returns the link to the party's neighbors, or "".
 func (p party) Link() string {

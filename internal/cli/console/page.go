@@ -168,7 +168,9 @@ func serve[T any](c *Console, name string, build func(context.Context, *page) T)
 
 // showInvisible spells out control and formatting characters. With them, one name could pass for another.
 func showInvisible(html []byte) []byte {
-	isInvisible := func(r rune) bool { return r != '\n' && r != '\t' && (unicode.IsControl(r) || r > unicode.MaxASCII && unicode.Is(unicode.Cf, r)) }
+	isInvisible := func(r rune) bool {
+		return r != '\n' && r != '\t' && (unicode.IsControl(r) || r > unicode.MaxASCII && unicode.Is(unicode.Cf, r))
+	}
 	if !bytes.ContainsFunc(html, isInvisible) {
 		return html
 	}

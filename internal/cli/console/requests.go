@@ -63,7 +63,7 @@ type requestsPage struct {
 	Of, Status string // the form
 	Error      string
 	Active     []activeObject // the routes and Services with traffic
-	Pager pager
+	Pager      pager
 	IsService  bool
 
 	Requests      []request

@@ -102,7 +102,9 @@ func (v *routePage) addProxies(proxies []fleet.Proxy, requirements []report.Requ
 			}
 		}
 	}
-	slices.SortFunc(v.Proxies, func(a, b acceptance) int { return cmp.Or(b.State.Tone.rank()-a.State.Tone.rank(), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(v.Proxies, func(a, b acceptance) int {
+		return cmp.Or(b.State.Tone.rank()-a.State.Tone.rank(), cmp.Compare(a.ID, b.ID))
+	})
 	v.Sent, v.Proxies = len(v.Proxies), v.Proxies[:min(len(v.Proxies), shownProxies)]
 }
 

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/routing/trace"
 )
@@ -36,7 +39,7 @@ func (c *Console) traceView(ctx context.Context, p *page) tracePage {
 		c.objects.expire() // no status shows a change of endpoints
 	}
 	o := c.readObjects(ctx, p, "the trace")
-	q, err := v.query()
+	q, err := v.query(o)
 	switch {
 	case v.URL != "" && err != nil:
 		v.Error = err.Error()
@@ -51,10 +54,14 @@ func (c *Console) traceView(ctx context.Context, p *page) tracePage {
 	return v
 }
 
-func (v *tracePage) query() (q trace.Query, err error) {
+// query parses the form. o may be nil.
+func (v *tracePage) query(o *objectIndex) (q trace.Query, err error) {
 	in := trace.Input{URL: v.URL, Method: v.Method}
 	if scheme, _, found := strings.Cut(in.URL, "://"); !found || strings.ContainsAny(scheme, "/?") {
 		in.URL = "http://" + in.URL
+	}
+	if o != nil {
+		in.Port = o.portBeforeOffset(in.URL)
 	}
 	for line := range strings.Lines(v.Headers) {
 		if line = strings.TrimSpace(line); line != "" {
@@ -71,6 +78,22 @@ func (v *tracePage) query() (q trace.Query, err error) {
 	}
 	q.Request, err = trace.NewRequest(in)
 	return q, err
+}
+
+// portBeforeOffset returns the port of the listener that a standalone instance has moved to a URL's port, or 0.
+func (o *objectIndex) portBeforeOffset(address string) uint16 {
+	u, err := url.Parse(address)
+	if offset := o.Translation.Config.PortOffset; err == nil && offset > 0 {
+		for _, each := range o.Translation.Objects {
+			gw, is := each.(*gatewayv1.Gateway)
+			for i := 0; is && i < len(gw.Spec.Listeners); i++ {
+				if port := gw.Spec.Listeners[i].Port; fmt.Sprint(uint32(port)+offset) == u.Port() {
+					return uint16(port)
+				}
+			}
+		}
+	}
+	return 0
 }
 
 func (v *tracePage) show(r *trace.Result, err error) {
@@ -123,8 +146,8 @@ func (o *objectIndex) examples() (urls []string) {
 			continue
 		}
 		for _, s := range trace.DescribeRoute(o.Translation, r.Key).Sites {
-			if url := s.Rules[0].URL; url != "" && !slices.Contains(urls, url) {
-				urls = append(urls, url)
+			if first := s.Rules[0].URL; first != "" && !slices.Contains(urls, first) {
+				urls = append(urls, first)
 				break
 			}
 		}

@@ -1,7 +1,6 @@
 package trace
 
 import (
-	"aether.io/aether/internal/model/object"
 	"cmp"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy/simulate"
+	"aether.io/aether/internal/model/object"
 )
 
 // Input describes a request as a user writes it. The zero value of each optional field selects its default.

@@ -3,6 +3,7 @@
 package mesh_test
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -60,15 +61,15 @@ apiVersion: config.aether.io/v1
 kind: AccessPolicy
 metadata: {name: orders}
 spec:
-  selector: {matchLabels: {app: orders}}
+  podSelector: {matchLabels: {app: orders}}
   rules: [{action: Allow, from: [{namespace: shop, serviceAccount: cart}]}]
 ---
 apiVersion: config.aether.io/v1
 kind: EgressPolicy
 metadata: {name: cart}
 spec:
-  selector: {matchLabels: {app: cart}}
-  rules: [{hostnames: [api.outside.test], ports: [80]}]
+  podSelector: {matchLabels: {app: cart}}
+  allow: [{hostnames: [api.outside.test], ports: [80]}]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -159,7 +160,7 @@ func saveScreenshot(t *testing.T, w *console.Window, name string) {
 		"requests": `document.querySelectorAll("tbody tr").length > 20 && [...document.querySelectorAll("tbody tr")].slice(0, 6).some(r => r.querySelector(".bad"))`,
 	}
 	wait.Equal(t, "the page to fill", "true", func() string {
-		return w.Value(`!document.querySelector(".notices p") && ` + map[bool]string{true: filled[name], false: "true"}[filled[name] != ""])
+		return w.Value(`!document.querySelector(".notices p") && ` + cmp.Or(filled[name], "true"))
 	}, wait.Timeout(3*time.Minute))
 	if name == "mesh" {
 		w.Value(`document.getElementById("theme").click()`)

@@ -92,7 +92,9 @@ func (b *Browser) Eval(expression string) (string, error) {
 }
 
 // Text returns the page's URL, a line break and its text.
-func (b *Browser) Text() string { return fmt.Sprint(b.Eval(`location.href + "\n" + document.body.innerText`)) }
+func (b *Browser) Text() string {
+	return fmt.Sprint(b.Eval(`location.href + "\n" + document.body.innerText`))
+}
 
 // Await waits until Text contains want.
 func (b *Browser) Await(want string) {

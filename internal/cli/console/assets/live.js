@@ -65,7 +65,8 @@ function refresh() {
  */
 function show(next) {
   if (!next) {
-    element("offline").textContent ||= 'This page is out of date, because "aetherctl console" does not answer. If it has stopped, start it again and open the new address.';
+    element("offline").textContent ||=
+      'This page is out of date, because "aetherctl console" does not answer. If it has stopped, start it again and open the new address.';
     return;
   }
   const focused = document.activeElement;
