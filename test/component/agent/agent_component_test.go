@@ -48,6 +48,7 @@ type rig struct {
 func TestAgent(t *testing.T) {
 	c := newCluster(t)
 	r := &rig{node: newNode(t, c), cluster: c, stopServers: c.serve()}
+	r.config.Timing.Settle = 4 * time.Second // on a busy machine, client can join over a second after web, which must accept plaintext until then
 	r.client, r.web = r.newPod(), r.newPod()
 	r.serveClusterIP()
 	r.startAgent()
@@ -156,7 +157,7 @@ func (r *rig) sustain(t *testing.T, probes ...func() error) (stop func()) {
 			for ; ctx.Err() == nil; <-tick.C {
 				if err := probe(); err != nil {
 					count.Store(-1)
-					return fmt.Errorf("probe %d failed at %s: %w", i, time.Now().Format(time.StampMilli), err)
+					return fmt.Errorf("probe %d failed at %s: %w\n%s", i, time.Now().Format(time.StampMilli), err, r.dump())
 				}
 				count.Add(1)
 			}
