@@ -40,7 +40,7 @@ func NewCommand(env Environment) *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	cmd.AddCommand(standaloneCommand(env), envoyCommand(env), statusCommand(env), checkCommand(), getCommand(env), topCommand(env), consoleCommand(env), configCommand(env), caCommand(env), discoveryCommand(), identityCommand(), meshCommand(), policyCommand(), analyzeCommand(), traceCommand(), migrateCommand(), explainCommand(), bundleCommand(env), versionCommand())
+	cmd.AddCommand(standaloneCommand(env), envoyCommand(env), statusCommand(env), checkCommand(), getCommand(env), topCommand(env), tapCommand(env), consoleCommand(env), configCommand(env), caCommand(env), discoveryCommand(), identityCommand(), meshCommand(), policyCommand(), analyzeCommand(), traceCommand(), migrateCommand(), explainCommand(), bundleCommand(env), versionCommand())
 	return cmd
 }
 

@@ -95,7 +95,15 @@ func outputs() map[string]any {
 			Start: true, Changed: 1, Removed: 2, Statuses: 3, Compile: time.Millisecond, LiveAfter: time.Second, State: propagation.Quarantined, Proxies: 1,
 		},
 		"standalone-problem": source.Problem{Severity: source.Refused, File: "a.yaml", Document: 2, Object: "Secret/default/s", Path: "data", Message: "is required", Since: at},
+		"tap": inspect.Request{
+			Time: at, Flow: inspect.Flow{Gateway: "edge/web", RouteKind: "GRPCRoute", Route: "shop/cart", Service: "shop/cart", Port: 80},
+			Method: "POST", Authority: "shop.example", Path: "/shop.Cart/Add", Status: 200, GRPCStatus: "UNAVAILABLE", DurationMs: 1.5,
+			Security: inspect.MutualTLS, Endpoint: "10.0.0.1:8080", Reason: "timed out", Failed: true,
+		},
 		"top": top.Report{
+			Denials: []top.DenialRow{{Flow: inspect.Flow{Client: "web/front", Peer: "shop/cart", Port: 8080}, Audited: true, Count: 5, PerSecond: 0.5}},
+			Total:   &top.RequestRow{Requests: 40, Failures: 10, RequestsPerSecond: 4, SuccessRate: 0.75, Security: []inspect.Security{}},
+
 			Time: at, WindowSeconds: 10, Sources: 2, Incomplete: []top.Gap{{Source: "aether-system/agent", Message: "m"}},
 			Routes: []top.RequestRow{{
 				Flow:     inspect.Flow{Gateway: "edge/web", RouteKind: "HTTPRoute", Route: "shop/cart"},

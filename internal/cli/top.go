@@ -38,7 +38,8 @@ func topCommand(env Environment) *cobra.Command {
 		Long: `Show requests per second, success rate, p50 and p99 latency, and the use of mTLS.
 
   routes    one row for each HTTPRoute, GRPCRoute and Ingress, on a Gateway or in the mesh
-  services  one row for each caller and Service; TCP pairs show connections instead
+  services  one row for each caller and Service; TCP pairs show connections instead, and a
+            further table shows the calls that an AccessPolicy or an EgressPolicy denies
 
 Without an argument, the command shows both. A caller is a Gateway or a ServiceAccount. The
 figures cover the last 10 s, or the interval if that is longer, and omit idle rows.

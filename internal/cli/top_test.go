@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"log/slog"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -22,24 +21,14 @@ func fakeProxy(t *testing.T) (dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := inspect.Listen(t.Context(), d.ProxySocket())
-	if err != nil {
-		t.Fatal(err)
-	}
 	var readings atomic.Uint64
-	server := &http.Server{Handler: inspect.Handler(slog.New(slog.DiscardHandler), nil, map[string]inspect.Page{
+	servePages(t, d.ProxySocket(), map[string]inspect.Page{
 		inspect.TrafficPath: func(*http.Request) (any, error) {
 			n := readings.Add(1)
 			flow := inspect.Flow{Gateway: "edge/web", RouteKind: "HTTPRoute", Route: "shop/cart", Service: "shop/cart", Port: 80}
 			return inspect.Traffic{Elapsed: time.Duration(n) * 10 * time.Second, Series: []inspect.Series{{Flow: flow, Count: 30 * n}}}, nil
 		},
-	}, nil)}
-	done := make(chan struct{})
-	go func() { // ends when the server is closed
-		defer close(done)
-		_ = server.Serve(l)
-	}()
-	t.Cleanup(func() { _ = server.Close(); <-done })
+	})
 	return dir
 }
 

@@ -130,17 +130,23 @@ func rate(perSecond float64) string {
 }
 
 func latency(ms *float64) string {
-	switch {
-	case ms == nil:
+	if ms == nil {
 		return ""
-	case *ms < 1:
-		return fmt.Sprintf("%.2fms", *ms)
-	case *ms < 10:
-		return fmt.Sprintf("%.1fms", *ms)
-	case *ms < 1000:
-		return fmt.Sprintf("%.0fms", *ms)
 	}
-	return fmt.Sprintf("%.1fs", *ms/1000)
+	return Milliseconds(*ms)
+}
+
+// Milliseconds formats a latency with its unit.
+func Milliseconds(ms float64) string {
+	switch {
+	case ms < 1:
+		return fmt.Sprintf("%.2fms", ms)
+	case ms < 10:
+		return fmt.Sprintf("%.1fms", ms)
+	case ms < 1000:
+		return fmt.Sprintf("%.0fms", ms)
+	}
+	return fmt.Sprintf("%.1fs", ms/1000)
 }
 
 func securities(list []inspect.Security) string {

@@ -231,3 +231,28 @@ func TestConnectionsAreBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestDenialsAndTotal(t *testing.T) {
+	inside := inspect.Series{ID: 4, Flow: inspect.Flow{Client: "web/front", Peer: "shop/cart", Port: 8080}, Count: 7}
+	outside := inspect.Series{ID: 5, Flow: inspect.Flow{Client: "data/db", Host: "example.com", Port: 443, TCP: true}, Audited: true, Count: 5}
+	other := inspect.Series{ID: 6, Flow: inspect.Flow{Client: "data/db", Service: "data/cache", Port: 80}, Count: 60}
+	before, after := at(0), at(10, succeeded(30), failed(10), other)
+	before.Denials = []inspect.Series{inside}
+	inside.Count += 20
+	after.Denials = []inspect.Series{inside, outside}
+
+	r := run(t, top.Filter{}, script{before, after}, script{before, after})
+	const want = `DENIED CALLER  DESTINATION                PROTOCOL  POLICY        MODE     DENIED/S
+web/front      shop/cart:8080             HTTP      AccessPolicy  Enforce  4.0
+data/db        example.com:443 (outside)  TCP       EgressPolicy  Audit    1.0
+`
+	if !strings.HasSuffix(r.Text(), want) || r.Total.Requests != 200 || r.Total.Failures != 20 {
+		t.Errorf("got the total %+v and\n%s\nwant 200 requests, 20 failures and\n%s", r.Total, r.Text(), want)
+	}
+	if r = run(t, top.Filter{Namespaces: []string{"shop"}}, script{before, after}); len(r.Denials) != 1 || r.Total.Requests != 40 {
+		t.Errorf("got %+v and %+v, want only the namespace shop", r.Denials, r.Total)
+	}
+	if r = run(t, top.Filter{}, script{at(0), at(10)}); r.Total != nil {
+		t.Errorf("got the total %+v without traffic", r.Total)
+	}
+}

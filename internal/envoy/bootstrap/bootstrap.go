@@ -246,7 +246,7 @@ func layeredRuntime() *bootstrapv3.LayeredRuntime {
 			Name:       wire.RuntimeLayer,
 			RtdsConfig: wire.ADS(runtimeWait),
 		}}},
-		// This layer holds only hcm.LiveStats.
+		// This layer holds hcm.LiveStats and hcm.TapMinStatus.
 		{Name: "admin", LayerSpecifier: &bootstrapv3.RuntimeLayer_AdminLayer_{AdminLayer: &bootstrapv3.RuntimeLayer_AdminLayer{}}},
 	}}
 }

@@ -35,12 +35,8 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 	if len(t.podTags) > 0 {
 		count(t.atEnd(percent(PodStats+t.key, 0)), t.podStats())
 	}
-	if t.denied != nil {
-		count(t.denied, t.denialStats("denied_total"))
-	}
-	if t.audited != nil {
-		count(t.audited, t.denialStats("audited_total"))
-	}
+	logs = append(logs, t.denialLoggers(&p, DeniedTotal, t.denied)...)
+	logs = append(logs, t.denialLoggers(&p, AuditedTotal, t.audited)...)
 	if len(t.streamTags) > 0 {
 		count(onConnect(true), openStreams(t.streamTags))
 	}

@@ -34,26 +34,32 @@ const (
 // callLogger returns the logger of the call log. Its settings must not depend on the pod, because each worker opens
 // one stream and runs one timer for each distinct configuration.
 func (t telemetry) callLogger(p *wire.Packer) *accesslogv3.AccessLog {
-	value := func(name, format string) *tracingv3.CustomTag {
-		return &tracingv3.CustomTag{Tag: name, Type: &tracingv3.CustomTag_Value{Value: format}}
-	}
-	common := &grpclogv3.CommonGrpcAccessLogConfig{
-		LogName: "calls", TransportApiVersion: corev3.ApiVersion_V3,
-		GrpcService: &corev3.GrpcService{TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{
-			EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.XDSCluster},
-		}},
-		BufferFlushInterval: durationpb.New(CallLogWait), BufferSizeBytes: wrapperspb.UInt32(callLogBuffer),
-		FilterStateObjectsToLog: []string{CallerKey},
-	}
+	common := localLog("calls")
+	common.FilterStateObjectsToLog = []string{CallerKey}
 	watched := percent(CallLog+t.key, 0)
 	if t.tcp {
 		return logger(p, "envoy.access_loggers.tcp_grpc", all(onConnect(true), watched), &grpclogv3.TcpGrpcAccessLogConfig{CommonConfig: common})
 	}
 	common.CustomTags = []*tracingv3.CustomTag{
-		value(CallDestination, "%FILTER_STATE(envoy.network.transport_socket.original_dst_address:PLAIN)%"),
-		value(CallMethod, "%REQ(:METHOD)%"), value(CallDecision, "%DYNAMIC_METADATA("+rbacMetadata+":"+rbacResult+")%"),
+		customTag(CallDestination, "%FILTER_STATE(envoy.network.transport_socket.original_dst_address:PLAIN)%"),
+		customTag(CallMethod, "%REQ(:METHOD)%"), customTag(CallDecision, "%DYNAMIC_METADATA("+rbacMetadata+":"+rbacResult+")%"),
 	}
 	return logger(p, "envoy.access_loggers.http_grpc", watched, &grpclogv3.HttpGrpcAccessLogConfig{
 		CommonConfig: common, AdditionalRequestHeadersToLog: []string{"content-type", "upgrade"},
 	})
+}
+
+// localLog returns the settings of a log that Envoy streams to the process next to it.
+func localLog(name string) *grpclogv3.CommonGrpcAccessLogConfig {
+	return &grpclogv3.CommonGrpcAccessLogConfig{
+		LogName: name, TransportApiVersion: corev3.ApiVersion_V3,
+		GrpcService: &corev3.GrpcService{TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{
+			EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.XDSCluster},
+		}},
+		BufferFlushInterval: durationpb.New(CallLogWait), BufferSizeBytes: wrapperspb.UInt32(callLogBuffer),
+	}
+}
+
+func customTag(name, format string) *tracingv3.CustomTag {
+	return &tracingv3.CustomTag{Tag: name, Type: &tracingv3.CustomTag_Value{Value: format}}
 }

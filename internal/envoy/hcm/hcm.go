@@ -161,11 +161,11 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 		p.Check(err)
 		use(sampleFilter, sample)
 	}
-	filters = append(filters, c.optional(&p, CORSFilter, &corsv3.Cors{})...)
+	filters = append(filters, c.optional(&p, httpFilter(&p, CORSFilter, &corsv3.Cors{}), saveTarget(&p))...)
 	policies, err := stage.Filter()
 	p.Check(err)
 	use(stage.FilterName, policies)
-	filters = append(filters, c.optional(&p, SessionFilter, &sessionv3.StatefulSession{})...)
+	filters = append(filters, c.optional(&p, httpFilter(&p, SessionFilter, &sessionv3.StatefulSession{}))...)
 	retry, err := retryIdempotent()
 	p.Check(err)
 	use(retryFilter, retry)
@@ -173,15 +173,17 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	return filters, p.Err()
 }
 
-// optional returns a filter that Envoy creates only for the routes that configure it. In per-host mode, a copy
-// serves the requests that matched no route. The copy's wrapper is named FallbackFilter, so that scopes need no
+// optional returns filters that Envoy creates only for the routes that configure them. In per-host mode, copies
+// serve the requests that matched no route. Their wrapper is named FallbackFilter, so that scopes need no
 // further entry to disable it.
-func (c Config) optional(p *wire.Packer, name string, m wire.Message) []*hcmv3.HttpFilter {
-	filter := httpFilter(p, name, m)
-	filter.Disabled = true
-	if !c.PerHost {
-		return []*hcmv3.HttpFilter{filter}
+func (c Config) optional(p *wire.Packer, filters ...*hcmv3.HttpFilter) []*hcmv3.HttpFilter {
+	copies := &chainv3.FilterChain{}
+	for _, f := range filters {
+		f.Disabled = true
+		copies.Filters = append(copies.Filters, &corev3.TypedExtensionConfig{Name: f.GetName(), TypedConfig: f.GetTypedConfig()})
 	}
-	wrapper := &chainv3.FilterChainConfig{DefaultFilterChain: &chainv3.FilterChain{Filters: []*corev3.TypedExtensionConfig{p.Extension(name, m)}}}
-	return []*hcmv3.HttpFilter{filter, httpFilter(p, FallbackFilter, wrapper)}
+	if !c.PerHost {
+		return filters
+	}
+	return append(filters, httpFilter(p, FallbackFilter, &chainv3.FilterChainConfig{DefaultFilterChain: copies}))
 }

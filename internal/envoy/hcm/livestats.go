@@ -27,7 +27,7 @@ const (
 const (
 	TagGateway = "gateway" // namespace/name of the calling Gateway
 	TagClient  = "client"  // namespace/name of the calling pod's ServiceAccount
-	TagRoute   = "route"
+	TagRoute   = "route"   // with TagHost, Denied or AuditedRoute marks the denials of EgressPolicies
 	TagCluster = "cluster"
 	TagPeer    = "peer" // TCP only: the SPIFFE ID of the destination
 	TagHost    = "host" // with TagPort, a destination outside the cluster
@@ -55,6 +55,7 @@ const connected, closed = logv3.AccessLogType_TcpUpstreamConnected, logv3.Access
 // liveTags describes the caller's side of a listener. The zero value disables the metrics.
 type liveTags struct {
 	caller, mesh, plain *statsv3.Config_Tag
+	tapCaller           *statsv3.Config_Tag // identifies the caller in TapLog
 	outside             []*statsv3.Config_Tag
 }
 
@@ -70,15 +71,30 @@ func socketMatch(key string) string {
 // gatewayTags returns the tags of a Gateway. The upstream protocol is known only after Envoy has
 // connected, so a failed TLS handshake does not count as plaintext.
 func gatewayTags(namespace, name string) liveTags {
-	return liveTags{caller: tag(TagGateway, namespace+"/"+name), mesh: tag(TagMesh, socketMatch("mesh")), plain: tag(TagPlain, "%UPSTREAM_PROTOCOL%")}
+	return liveTags{
+		caller: tag(TagGateway, namespace+"/"+name), mesh: tag(TagMesh, socketMatch("mesh")), plain: tag(TagPlain, "%UPSTREAM_PROTOCOL%"),
+		tapCaller: tag(TapChain, "%FILTER_CHAIN_NAME%"),
+	}
 }
 
 func clientTags(namespace, serviceAccount string) liveTags {
-	return liveTags{caller: tag(TagClient, namespace+"/"+serviceAccount), mesh: tag(TagMesh, "true"), plain: tag(TagPlain, socketMatch("plaintext"))}
+	return liveTags{
+		caller: tag(TagClient, namespace+"/"+serviceAccount), mesh: tag(TagMesh, "true"), plain: tag(TagPlain, socketMatch("plaintext")),
+		tapCaller: tag(TapSecret, "%FILTER_STATE("+SecretKey+":PLAIN)%"),
+	}
 }
 
 func (l liveTags) security() []*statsv3.Config_Tag {
 	return []*statsv3.Config_Tag{tag(TagTLS, "%UPSTREAM_TLS_VERSION%"), l.mesh, l.plain}
+}
+
+func routeTags() []*statsv3.Config_Tag {
+	return []*statsv3.Config_Tag{tag(TagRoute, "%ROUTE_NAME%"), tag(TagCluster, "%UPSTREAM_CLUSTER%")}
+}
+
+// result returns the tags that describe the outcome of a request.
+func (l liveTags) result() []*statsv3.Config_Tag {
+	return append([]*statsv3.Config_Tag{tag(TagCode, "%RESPONSE_CODE%"), tag(TagGRPC, "%GRPC_STATUS_NUMBER%"), tag(TagFlags, "%RESPONSE_FLAGS%")}, l.security()...)
 }
 
 // liveLogger returns a logger in the scope that all listeners share, so that the limits apply per process.
@@ -93,12 +109,11 @@ func liveLogger(p *wire.Packer, filter *accesslogv3.AccessLogFilter, m *statsv3.
 // requestLoggers returns the loggers of a connection manager. Latency has its own, because a request
 // without a response has none, and Envoy logs an error for a missing value.
 func (l liveTags) requestLoggers(p *wire.Packer) []*accesslogv3.AccessLog {
-	flow := append([]*statsv3.Config_Tag{l.caller, tag(TagRoute, "%ROUTE_NAME%"), tag(TagCluster, "%UPSTREAM_CLUSTER%")}, l.outside...)
-	result := []*statsv3.Config_Tag{tag(TagCode, "%RESPONSE_CODE%"), tag(TagGRPC, "%GRPC_STATUS_NUMBER%"), tag(TagFlags, "%RESPONSE_FLAGS%")}
+	flow := slices.Concat([]*statsv3.Config_Tag{l.caller}, routeTags(), l.outside)
 	answered := status(accesslogv3.ComparisonFilter_GE, 100, "aether.top.min_status")
 	return []*accesslogv3.AccessLog{
 		liveLogger(p, percent(LiveStats, 0), &statsv3.Config{Counters: []*statsv3.Config_Counter{{
-			Stat: &statsv3.Config_Stat{Name: LiveRequests, Tags: slices.Concat(flow, result, l.security())}, ValueFixed: wrapperspb.UInt64(1),
+			Stat: &statsv3.Config_Stat{Name: LiveRequests, Tags: slices.Concat(flow, l.result())}, ValueFixed: wrapperspb.UInt64(1),
 		}}}),
 		liveLogger(p, all(percent(LiveStats, 0), answered), &statsv3.Config{Histograms: []*statsv3.Config_Histogram{{
 			Stat: &statsv3.Config_Stat{Name: LiveLatency, Tags: flow},
@@ -136,15 +151,17 @@ func openGauge(name string, tags []*statsv3.Config_Tag) *statsv3.Config {
 	}}}
 }
 
-// loggers returns the loggers for the metrics.
+// loggers returns the loggers for the metrics and for TapLog.
 func (l liveTags) loggers(p *wire.Packer, tcp bool) []*accesslogv3.AccessLog {
 	switch {
 	case l.caller == nil:
 		return nil
 	case tcp:
 		return l.connectionLoggers(p)
+	case len(l.outside) > 0: // a tap needs a route or a Service
+		return l.requestLoggers(p)
 	}
-	return l.requestLoggers(p)
+	return append(l.requestLoggers(p), l.tapLogger(p))
 }
 
 // onConnect selects the entry that a TCP proxy logs when it has connected, or with false all other entries.

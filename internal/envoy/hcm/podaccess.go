@@ -2,6 +2,7 @@ package hcm
 
 import (
 	"cmp"
+	"slices"
 
 	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -17,6 +18,20 @@ import (
 
 // AccessStatsPrefix is the name prefix of the metrics of AccessPolicies.
 const AccessStatsPrefix = "aether_access"
+
+// The metrics of denials, and their tags for AccessPolicies. Connections are counted by port only under LivePrefix,
+// because a port scan would fill the permanent metrics.
+const (
+	DeniedTotal  = "denied_total"
+	AuditedTotal = "audited_total"
+
+	TagSource          = "source_identity"
+	TagDestination     = "destination_identity"
+	TagDestinationPort = "destination_port"
+	TagProtocol        = "protocol"
+
+	MaxLiveDenials = 2000 // series under LivePrefix in one Envoy
+)
 
 // The values of the access log field access_policy. The RBAC filter reports the same ones.
 const (
@@ -126,22 +141,36 @@ func (p Pod) addAccess(t *telemetry) {
 		}
 	}
 	t.denialTags = []*statsv3.Config_Tag{
-		{Name: "source_identity", ValueFormat: p.caller().identity},
-		{Name: "destination_identity", ValueFormat: p.Identity},
+		{Name: TagSource, ValueFormat: p.caller().identity},
+		{Name: TagDestination, ValueFormat: p.Identity},
 		{Name: "destination_namespace", ValueFormat: p.Namespace},
 		{Name: "destination_pod", ValueFormat: p.Name},
-		{Name: "protocol", ValueFormat: protocol},
+		{Name: TagProtocol, ValueFormat: protocol},
+	}
+	if byPort := append(slices.Clone(t.denialTags), tag(TagDestinationPort, p.caller().port)); t.tcp {
+		t.liveDenialTags = byPort
+	} else {
+		t.denialTags = byPort
 	}
 }
 
-// denialStats returns a logger that counts calls by caller.
-func (t telemetry) denialStats(name string) *statsv3.Config {
-	return &statsv3.Config{
-		StatsScope: &typev3.Scope{Prefix: cmp.Or(t.denialPrefix, AccessStatsPrefix), EnableEviction: true, MaxCounters: wrapperspb.UInt32(maxDenialSeries)},
-		Counters: []*statsv3.Config_Counter{{
-			Stat: &statsv3.Config_Stat{Name: name, Tags: t.denialTags}, ValueFixed: wrapperspb.UInt64(1),
-		}},
+// denialLoggers returns the loggers that count the selected calls by caller. There are none without a filter.
+func (t telemetry) denialLoggers(p *wire.Packer, name string, selected *accesslogv3.AccessLogFilter) []*accesslogv3.AccessLog {
+	count := func(filter *accesslogv3.AccessLogFilter, scope *typev3.Scope, tags []*statsv3.Config_Tag) *accesslogv3.AccessLog {
+		return logger(p, "envoy.access_loggers.stats", filter, &statsv3.Config{StatsScope: scope, Counters: []*statsv3.Config_Counter{{
+			Stat: &statsv3.Config_Stat{Name: name, Tags: tags}, ValueFixed: wrapperspb.UInt64(1),
+		}}})
 	}
+	if selected == nil {
+		return nil
+	}
+	scope := &typev3.Scope{Prefix: cmp.Or(t.denialPrefix, AccessStatsPrefix), EnableEviction: true, MaxCounters: wrapperspb.UInt32(maxDenialSeries)}
+	logs := []*accesslogv3.AccessLog{count(selected, scope, t.denialTags)}
+	if len(t.liveDenialTags) > 0 {
+		live := &typev3.Scope{Prefix: LivePrefix, SharingName: "denials", EnableEviction: true, MaxCounters: wrapperspb.UInt32(MaxLiveDenials)}
+		logs = append(logs, count(all(percent(LiveStats, 0), selected), live, t.liveDenialTags))
+	}
+	return logs
 }
 
 // openStreams returns the logger of OpenStreams. Its limit is separate from that of the other live metrics.

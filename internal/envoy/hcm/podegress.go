@@ -101,6 +101,7 @@ func (p Pod) addEgress(t *telemetry) {
 	t.add("destination_port", "aether.destination.port", egressPort)
 	decision, protocol := p.Decision, "tcp"
 	t.live.plain = tag(TagPlain, "-")
+	t.live.outside = []*statsv3.Config_Tag{tag(TagHost, egressHost), tag(TagPort, egressPort)}
 	switch {
 	case !t.tcp:
 		isRoute := func(name string) string { return "xds.route_name == '" + name + "'" }
@@ -111,14 +112,13 @@ func (p Pod) addEgress(t *telemetry) {
 		t.live.plain = tag(TagPlain, "%UPSTREAM_PROTOCOL%")
 	case p.Audited: // a pooled connection may stay open for the whole audit
 		t.add("egress_audit", "aether.egress_audit", Denied)
-		t.audited = anyOf(onConnect(true), neverConnected())
+		t.audited, t.live.outside = anyOf(onConnect(true), neverConnected()), append(t.live.outside, tag(TagRoute, AuditedRoute))
 	case p.Decision == Denied:
-		t.denied = onConnect(false)
+		t.denied, t.live.outside = onConnect(false), append(t.live.outside, tag(TagRoute, Denied))
 	}
 	if decision != "" {
 		t.add("egress_policy", "aether.egress_policy", decision)
 	}
-	t.live.outside = []*statsv3.Config_Tag{tag(TagHost, egressHost), tag(TagPort, egressPort)}
 	tags := []*statsv3.Config_Tag{
 		tag("source_namespace", p.Namespace), tag("source_pod", p.Name), tag("destination_host", egressHost), tag("destination_port", egressPort),
 	}

@@ -169,6 +169,8 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		filters[len(filters)-1].Disabled = !p.Collector
 		use(demandFilter, requestClusters(pack))
 		filters[len(filters)-1].Disabled = !p.Collector
+		filters = append(filters, saveTarget(pack))
+		filters[len(filters)-1].Disabled = !p.Collector
 		restore.ResponseMutations = []*mutationv3.HeaderMutation{remove(mesh.RetriableHeader)}
 	}
 	use("aether.restore", &headersv3.HeaderMutation{Mutations: restore})

@@ -13,3 +13,7 @@ const (
 // LiveStats is the runtime key that enables the metrics of "aetherctl top" in all listeners: percent, 0 or
 // 100. The process next to Envoy sets it in the admin layer.
 const LiveStats = "aether.top.enabled"
+
+// TapMinStatus is the runtime key with the lowest status of the requests in TapLog. 0 includes the requests without a
+// response. The process next to Envoy sets it in the admin layer.
+const TapMinStatus = "aether.tap.min_status"

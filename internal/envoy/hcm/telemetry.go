@@ -36,6 +36,8 @@ type telemetry struct {
 	denialTags   []*statsv3.Config_Tag
 	denialPrefix string      // name prefix of the denial metrics; defaults to AccessStatsPrefix
 	packer       wire.Packer // has packed the filters above
+
+	liveDenialTags []*statsv3.Config_Tag // none disables the copies of the denial metrics under LivePrefix
 }
 
 func (c Config) telemetry() telemetry { return c.gatewayTelemetry(false) }

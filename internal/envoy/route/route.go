@@ -8,6 +8,7 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -151,6 +152,9 @@ func (s share) requestRoutes(vhost Host) ([]*routev3.Route, error) {
 		s.Retry.apply(&packer, m, s.GRPC)
 		packer.Check(s.applyCORS(m))
 		s.applySession(&packer, m, vhost)
+		if s.Rewrite != (Rewrite{}) {
+			hcm.SaveTarget(&packer, m)
+		}
 		return []*routev3.Route{m}, packer.Err()
 	}
 	var list []*routev3.Route

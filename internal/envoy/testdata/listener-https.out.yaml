@@ -133,6 +133,41 @@ filter_chains:
             max_histograms: 2000
             prefix: aether_top
             sharing_name: aether_top
+      - filter:
+          status_code_filter:
+            comparison:
+              op: GE
+              value:
+                default_value: 1000
+                runtime_key: aether.tap.min_status
+        name: envoy.access_loggers.http_grpc
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.access_loggers.grpc.v3.HttpGrpcAccessLogConfig
+          common_config:
+            buffer_flush_interval: 0.500s
+            buffer_size_bytes: 65536
+            custom_tags:
+            - tag: tap
+              value: |-
+                %FILTER_CHAIN_NAME%
+
+                %ROUTE_NAME%
+                %UPSTREAM_CLUSTER%
+                %RESPONSE_CODE%
+                %GRPC_STATUS_NUMBER%
+                %RESPONSE_FLAGS%
+                %UPSTREAM_TLS_VERSION%
+                %UPSTREAM_METADATA(envoy.transport_socket_match:mesh)%
+                %UPSTREAM_PROTOCOL%
+                %REQ(:METHOD)%
+                %UPSTREAM_REMOTE_ADDRESS%
+                %RESPONSE_CODE_DETAILS%
+                %FILTER_STATE(aether.target:PLAIN)%
+            grpc_service:
+              envoy_grpc:
+                cluster_name: aether-xds
+            log_name: tap
+            transport_api_version: V3
       common_http_protocol_options:
         headers_with_underscores_action: DROP_HEADER
         max_headers_count: 100
@@ -230,6 +265,16 @@ filter_chains:
         name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
+      - disabled: true
+        name: aether.target
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
+          on_request_headers:
+          - factory_key: envoy.string
+            format_string:
+              text_format_source:
+                inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
+            object_key: aether.target
       - name: aether.policy
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -542,6 +587,41 @@ filter_chains:
             max_histograms: 2000
             prefix: aether_top
             sharing_name: aether_top
+      - filter:
+          status_code_filter:
+            comparison:
+              op: GE
+              value:
+                default_value: 1000
+                runtime_key: aether.tap.min_status
+        name: envoy.access_loggers.http_grpc
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.access_loggers.grpc.v3.HttpGrpcAccessLogConfig
+          common_config:
+            buffer_flush_interval: 0.500s
+            buffer_size_bytes: 65536
+            custom_tags:
+            - tag: tap
+              value: |-
+                %FILTER_CHAIN_NAME%
+
+                %ROUTE_NAME%
+                %UPSTREAM_CLUSTER%
+                %RESPONSE_CODE%
+                %GRPC_STATUS_NUMBER%
+                %RESPONSE_FLAGS%
+                %UPSTREAM_TLS_VERSION%
+                %UPSTREAM_METADATA(envoy.transport_socket_match:mesh)%
+                %UPSTREAM_PROTOCOL%
+                %REQ(:METHOD)%
+                %UPSTREAM_REMOTE_ADDRESS%
+                %RESPONSE_CODE_DETAILS%
+                %FILTER_STATE(aether.target:PLAIN)%
+            grpc_service:
+              envoy_grpc:
+                cluster_name: aether-xds
+            log_name: tap
+            transport_api_version: V3
       common_http_protocol_options:
         headers_with_underscores_action: DROP_HEADER
         max_headers_count: 100
@@ -639,6 +719,16 @@ filter_chains:
         name: envoy.filters.http.cors
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
+      - disabled: true
+        name: aether.target
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
+          on_request_headers:
+          - factory_key: envoy.string
+            format_string:
+              text_format_source:
+                inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
+            object_key: aether.target
       - name: aether.policy
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig

@@ -28,13 +28,13 @@ type Request struct {
 	DurationMs float64  `json:"durationMs"`           // until the end of the response
 	Security   Security `json:"security,omitempty"`
 	Endpoint   string   `json:"endpoint,omitempty"` // the address and port of the last attempt
-	Reason     string   `json:"reason,omitempty"`   // empty if the backend's response was delivered
+	Reason     string   `json:"reason,omitempty"`   // empty if Envoy delivered the backend's response without a problem
 	Failed     bool     `json:"failed"`             // as in Series
 }
 
 // Requests is one reading of a tap.
 type Requests struct {
-	Requests []Request `json:"requests"` // in the order in which they were received
+	Requests []Request `json:"requests"` // in the order of their arrival from Envoy
 	Cursor   string    `json:"cursor"`   // for the next TapQuery
 	// Dropped is the number of matching requests since the query's cursor that the tap had no space for.
 	Dropped uint64 `json:"dropped,omitempty"`
@@ -99,6 +99,16 @@ func (f RequestFilter) Matches(r *Request) bool {
 		}
 	}
 	return false
+}
+
+// MinStatus returns the lowest status that a valid filter selects. A failure can have any status.
+func (f RequestFilter) MinStatus() int {
+	var codes []int
+	for term := range strings.SplitSeq(f.Status, ",") {
+		code, _ := strconv.Atoi(strings.ReplaceAll(strings.TrimSpace(term), "x", "0")) // 0 for no term and for failedStatus
+		codes = append(codes, code)
+	}
+	return slices.Min(codes)
 }
 
 // TapQuery holds the parameters of RequestsPath.

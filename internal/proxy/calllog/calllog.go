@@ -1,5 +1,5 @@
 // Package calllog receives single requests and connections from Envoy, which streams them over the local xDS socket
-// while a runtime key is set (see hcm.CallLog). It stores nothing.
+// while a runtime key is set (see hcm.CallLog and hcm.TapLog). It stores nothing.
 package calllog
 
 import (
@@ -16,6 +16,8 @@ import (
 	logv3 "github.com/envoyproxy/go-control-plane/envoy/data/accesslog/v3"
 	servicev3 "github.com/envoyproxy/go-control-plane/envoy/service/accesslog/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
@@ -34,8 +36,9 @@ type Entry struct {
 // Server is Envoy's access log service. It is safe for concurrent use.
 type Server struct {
 	admin   *envoyadmin.Client
+	tap     atomic.Pointer[func(Raw)]
 	receive atomic.Pointer[func([]Entry)]
-	broken  atomic.Uint64 // streams that ended with an error
+	broken  atomic.Uint64 // invalid messages, and streams that ended with an error
 }
 
 // New returns a Server that discards entries until Subscribe is called.
@@ -46,6 +49,9 @@ func (s *Server) Register(g grpc.ServiceRegistrar) { servicev3.RegisterAccessLog
 
 // Subscribe sets the function that gets the entries. Each of Envoy's workers calls it on its own goroutine.
 func (s *Server) Subscribe(receive func([]Entry)) { s.receive.Store(&receive) }
+
+// SubscribeTap is like Subscribe for the messages of hcm.TapLog.
+func (s *Server) SubscribeTap(receive func(Raw)) { s.tap.Store(&receive) }
 
 // Losses returns a number that changes when entries are lost.
 func (s *Server) Losses(ctx context.Context) (uint64, error) {
@@ -59,17 +65,32 @@ func (s *Server) Losses(ctx context.Context) (uint64, error) {
 
 // StreamAccessLogs implements the gRPC service.
 func (s *Server) StreamAccessLogs(stream servicev3.AccessLogService_StreamAccessLogsServer) error {
-	for {
-		m, err := stream.Recv()
+	const identifier, logName = 1, 2 // field numbers; only the first message of a stream has them
+	for isTap := false; ; {
+		var unparsed emptypb.Empty
+		err := stream.RecvMsg(&unparsed)
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			s.broken.Add(1)
 			return err
 		}
-		if receive := s.receive.Load(); receive != nil {
-			(*receive)(entries(m))
+		m := Raw(unparsed.ProtoReflect().GetUnknown())
+		isTap = isTap || string(m.Field(identifier).Field(logName)) == hcm.TapLog
+		if !isTap {
+			s.receiveCalls(m)
+		} else if receive := s.tap.Load(); receive != nil {
+			(*receive)(m)
 		}
+	}
+}
+
+func (s *Server) receiveCalls(raw Raw) {
+	var m servicev3.StreamAccessLogsMessage
+	if proto.Unmarshal(raw, &m) != nil {
+		s.broken.Add(1)
+	} else if receive := s.receive.Load(); receive != nil {
+		(*receive)(entries(&m))
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 	"aether.io/aether/internal/proxy/exporthealth"
 	"aether.io/aether/internal/proxy/liveness"
 	"aether.io/aether/internal/proxy/livestats"
+	"aether.io/aether/internal/proxy/requesttap"
 	"aether.io/aether/internal/proxy/xds"
 )
 
@@ -43,6 +44,7 @@ type Core struct {
 	ExportHealth *exporthealth.Watch
 	LiveStats    *livestats.Recorder
 	CallLog      *calllog.Server
+	Taps         *requesttap.Hub
 	XDS          *xds.Server
 	Identity     *identity.Source
 }
@@ -54,6 +56,8 @@ func New(c Config) (*Core, error) {
 	}
 	p := &Core{c: c, Journal: &journal.Journal{}, Admin: envoyadmin.New(c.AdminSocket), Liveness: liveness.New(liveness.Socket(c.AdminSocket))}
 	p.LiveStats, p.CallLog = livestats.New(p.Admin, c.Log), calllog.New(p.Admin)
+	p.Taps = requesttap.New(requesttap.Config{Envoy: p.Admin, Losses: p.CallLog.Losses, Log: c.Log})
+	p.CallLog.SubscribeTap(p.Taps.Record)
 	var err error
 	if p.XDS, err = xds.New(xds.Config{
 		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack,
@@ -81,6 +85,7 @@ func (p *Core) Parts() []run.Part {
 		{Name: "identity", Run: p.Identity.Run},
 		{Name: "telemetry export health", Run: p.ExportHealth.Run},
 		{Name: "live statistics", Run: p.LiveStats.Run},
+		{Name: "request taps", Run: p.Taps.Run},
 		{Name: "Envoy liveness", Run: p.Liveness.Run},
 	}
 }

@@ -42,6 +42,9 @@ func (p *Core) Servers(e Endpoints) ([]run.Part, error) {
 	pages := map[string]inspect.Page{
 		inspect.ResourcesPath: func(*http.Request) (any, error) { return inspect.Resources("", p.XDS.Held().Resources), nil },
 		inspect.TrafficPath:   func(r *http.Request) (any, error) { return p.LiveStats.Read(r.Context()) },
+		inspect.RequestsPath: func(r *http.Request) (any, error) {
+			return p.Taps.Read(r.Context(), inspect.ParseTapQuery(r.URL.Query()))
+		},
 	}
 	maps.Copy(pages, e.Pages)
 	handler := inspect.Handler(p.c.Log, p.Journal, pages, map[string]http.Handler{

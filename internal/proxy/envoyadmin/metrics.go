@@ -47,3 +47,14 @@ func (c *Client) SetRuntime(ctx context.Context, key, value string) error {
 	_, err := c.call(ctx, http.MethodPost, "/runtime_modify?"+url.Values{key: {value}}.Encode())
 	return err
 }
+
+// Runtime returns the value of a key in Envoy's runtime, or "" if it is not set.
+func (c *Client) Runtime(ctx context.Context, key string) (string, error) {
+	var runtime struct {
+		Entries map[string]struct {
+			Value string `json:"final_value"`
+		} `json:"entries"`
+	}
+	err := c.GetJSON(ctx, "/runtime", &runtime)
+	return runtime.Entries[key].Value, err
+}

@@ -15,31 +15,42 @@ import (
 	"aether.io/aether/internal/process/inspect"
 )
 
-// convert returns the series of the families that have hcm.LivePrefix.
+// convert returns the series of the families that have hcm.LivePrefix or hcm.AccessStatsPrefix.
 func convert(families []*dto.MetricFamily) inspect.Traffic {
 	var out inspect.Traffic
-	sizes := map[dto.MetricType]int{}
+	sizes, liveDenials := map[dto.MetricType]int{}, 0
 	for _, f := range families {
-		name, ours := strings.CutPrefix(f.GetName(), "envoy_"+hcm.LivePrefix+"_")
-		if !ours || name == hcm.OpenStreams {
+		name, live := strings.CutPrefix(f.GetName(), family(hcm.LivePrefix, ""))
+		if denials, is := accessDenials(f); is {
+			if out.Denials = append(out.Denials, denials...); live {
+				liveDenials += len(f.GetMetric())
+			}
+			continue
+		}
+		if !live || name == hcm.OpenStreams {
 			continue
 		}
 		sizes[f.GetType()] += len(f.GetMetric())
 		for _, m := range f.GetMetric() {
-			if s := series(name, m); s.Count > 0 || s.Open > 0 || len(s.Latency) > 0 {
+			s, t := series(name, m)
+			if s.Count > 0 || s.Open > 0 || len(s.Latency) > 0 {
 				out.Series = append(out.Series, s)
+			}
+			if denial, is := egressDenial(s, t); is {
+				out.Denials = append(out.Denials, denial)
 			}
 		}
 	}
 	out.Full = sizes[dto.MetricType_COUNTER] >= hcm.MaxLiveCounters || sizes[dto.MetricType_GAUGE] >= hcm.MaxLiveGauges ||
-		sizes[dto.MetricType_HISTOGRAM] >= hcm.MaxLiveHistograms
+		sizes[dto.MetricType_HISTOGRAM] >= hcm.MaxLiveHistograms || liveDenials >= hcm.MaxLiveDenials
 	return out
 }
 
 // tags holds the labels of a series.
 type tags map[string]string
 
-func series(name string, m *dto.Metric) inspect.Series {
+// parseTags returns the labels of a series, and its ID.
+func parseTags(name string, m *dto.Metric) (tags, uint64) {
 	t, id := tags{}, fnv.New64a()
 	_, _ = id.Write([]byte(name)) // a hash never fails
 	for _, l := range m.GetLabel() {
@@ -48,11 +59,24 @@ func series(name string, m *dto.Metric) inspect.Series {
 			t[l.GetName()] = l.GetValue()
 		}
 	}
-	s := inspect.Series{ID: id.Sum64(), Flow: t.flow(), Security: t.security()}
+	return t, id.Sum64()
+}
+
+// Request returns the Flow, Security and Failed of a request, given the values of its tags by name.
+func Request(values map[string]string) inspect.Series {
+	t := tags(values)
+	s := inspect.Series{Flow: t.flow(), Security: t.security()}
+	unrouted := s.Route == "" && s.Service == "" && s.Host == "" // Aether's own 404 has no response flag
+	s.Failed = unrouted || t[hcm.TagRoute] == hcm.Denied || t.requestFailed()
+	return s
+}
+
+func series(name string, m *dto.Metric) (inspect.Series, tags) {
+	t, id := parseTags(name, m)
+	s := inspect.Series{ID: id, Flow: t.flow(), Security: t.security()}
 	switch name {
 	case hcm.LiveRequests:
-		unrouted := s.Route == "" && s.Service == "" && s.Host == "" // Aether's own 404 has no response flag
-		s.Count, s.Failed = uint64(m.GetCounter().GetValue()), unrouted || t[hcm.TagRoute] == hcm.Denied || t.requestFailed()
+		s.Count, s.Failed = uint64(m.GetCounter().GetValue()), Request(t).Failed
 	case hcm.LiveLatency:
 		s.Latency = buckets(m.GetHistogram())
 	case hcm.LiveConnects:
@@ -61,7 +85,7 @@ func series(name string, m *dto.Metric) inspect.Series {
 	case hcm.LiveOpen:
 		s.TCP, s.Open = true, uint64(m.GetGauge().GetValue())
 	}
-	return s
+	return s, t
 }
 
 func (t tags) flow() inspect.Flow {
@@ -73,7 +97,7 @@ func (t tags) flow() inspect.Flow {
 	}
 	f.RouteKind, f.Route = parseRoute(t[hcm.TagRoute])
 	if f.Service, f.Port = parseCluster(t[hcm.TagCluster]); f.Service == "" {
-		f.Peer = parseIdentity(t[hcm.TagPeer])
+		f.Peer = ServiceAccount(t[hcm.TagPeer])
 	}
 	return f
 }
@@ -118,8 +142,8 @@ func parseCluster(text string) (service string, port uint16) {
 	return parts[0] + "/" + parts[1], uint16(number)
 }
 
-// parseIdentity returns the namespace/name of the ServiceAccount in a SPIFFE ID.
-func parseIdentity(id string) string {
+// ServiceAccount returns the namespace/name of the ServiceAccount in a SPIFFE ID.
+func ServiceAccount(id string) string {
 	_, path, _ := strings.Cut(id, "/ns/")
 	return strings.Replace(path, "/sa/", "/", 1)
 }

@@ -27,10 +27,14 @@ type fakeEnvoy struct {
 }
 
 func (e *fakeEnvoy) Families(context.Context, string) ([]*dto.MetricFamily, error) {
+	return nil, nil
+}
+
+func (e *fakeEnvoy) Runtime(context.Context, string) (string, error) {
 	if !e.isRecording() {
-		return nil, nil
+		return "", nil
 	}
-	return []*dto.MetricFamily{{Name: new(overridesGauge), Metric: []*dto.Metric{{Gauge: &dto.Gauge{Value: new(1.0)}}}}}, nil
+	return "100", nil
 }
 
 func (e *fakeEnvoy) SetRuntime(_ context.Context, _, value string) error {

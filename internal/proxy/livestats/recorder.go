@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"time"
 
@@ -24,14 +23,13 @@ const (
 	expiry        = 2 * time.Minute
 	checkInterval = 10 * time.Second
 
-	// The admin layer holds only hcm.LiveStats, so its gauge shows whether Envoy is recording.
-	filter         = `^(` + hcm.LivePrefix + `\.|runtime\.admin_overrides_active$)`
-	overridesGauge = "envoy_runtime_admin_overrides_active"
+	filter = `^(` + hcm.LivePrefix + `|` + hcm.AccessStatsPrefix + `)\.`
 )
 
 // Envoy is the part of [envoyadmin.Client] that a Recorder uses.
 type Envoy interface {
 	Families(ctx context.Context, filter string) ([]*dto.MetricFamily, error)
+	Runtime(ctx context.Context, key string) (string, error)
 	SetRuntime(ctx context.Context, key, value string) error
 }
 
@@ -60,7 +58,11 @@ func (r *Recorder) Read(ctx context.Context) (inspect.Traffic, error) {
 	if err != nil {
 		return inspect.Traffic{}, err
 	}
-	if !slices.ContainsFunc(families, isRecording) { // also after a restart of Envoy
+	enabled, err := r.envoy.Runtime(ctx, hcm.LiveStats)
+	if err != nil {
+		return inspect.Traffic{}, err
+	}
+	if enabled == "" { // also after a restart of Envoy
 		r.since = time.Time{}
 		if err := r.envoy.SetRuntime(ctx, hcm.LiveStats, "100"); err != nil {
 			return inspect.Traffic{}, fmt.Errorf("start recording traffic: %w", err)
@@ -74,10 +76,6 @@ func (r *Recorder) Read(ctx context.Context) (inspect.Traffic, error) {
 	traffic := convert(families)
 	traffic.Since, traffic.Elapsed = r.since, now.Sub(r.since)
 	return traffic, nil
-}
-
-func isRecording(f *dto.MetricFamily) bool {
-	return f.GetName() == overridesGauge && len(f.GetMetric()) > 0 && f.GetMetric()[0].GetGauge().GetValue() > 0
 }
 
 // Run stops expired recordings until ctx is done.

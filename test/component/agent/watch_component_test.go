@@ -23,10 +23,12 @@ import (
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/wait"
 )
 
 const streamPort, oldStreamPort = 9000, 9001
@@ -144,6 +146,12 @@ func TestWatchRecordsTheTrafficOfANamespace(t *testing.T) {
 	exchange(t, outside, addressOf(r.web, oldStreamPort), "GET", "/", "")
 
 	before := listenerChanges()
+	tapped := func() string { // a tap and a watch share the access log service
+		var reading inspect.Requests
+		must.NoError(t, r.inspect.Get(t.Context(), inspect.TapQuery{Name: "test", Filter: inspect.RequestFilter{Service: namespace + "/web"}}.Path(), &reading))
+		return fmt.Sprint(reading)
+	}
+	tapped()
 	r.await(t, "Envoy to stream calls", func() error {
 		must.NoError(t, r.meshed())
 		return expect(slices.Contains(r.watch(false), "web from client: 8080 http GET[/]"), true)
@@ -191,6 +199,7 @@ func TestWatchRecordsTheTrafficOfANamespace(t *testing.T) {
 		fmt.Sprintf("web plaintext {%s %d}", outside.IP, probePort), fmt.Sprintf("web plaintext {%s %d}", outside.IP, oldStreamPort),
 	}
 	r.await(t, "the report", func() error { return expect(cmp.Diff(want, r.watch(false)), "") })
+	wait.Contains(t, "GET web /orders/17 200", tapped)
 	must.NoError(t, expect(tapsIn(r.client), 1))
 	r.watch(true)
 	must.NoError(t, expect(tapsIn(r.client)+tapsIn(r.web)+tapsIn(job), 0))

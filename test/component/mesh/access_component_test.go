@@ -100,9 +100,11 @@ func (r *rig) awaitMetric(filter string, lines ...string) {
 	})
 }
 
+// denials returns the series of a TCP connection to any port, or of a request to echoPort.
 func denials(from, to *pod, protocol string, n int) string {
-	return fmt.Sprintf("envoy_aether_access_denied_total{source_identity=%q,destination_identity=%q,destination_namespace=%q,destination_pod=%q,protocol=%q} %d",
-		from.identity, to.identity, to.namespace, to.name, protocol, n)
+	port := map[string]string{"http": fmt.Sprintf(`,destination_port="%d"`, echoPort)}[protocol]
+	return fmt.Sprintf("envoy_aether_access_denied_total{source_identity=%q,destination_identity=%q,destination_namespace=%q,destination_pod=%q,protocol=%q%s} %d",
+		from.identity, to.identity, to.namespace, to.name, protocol, port, n)
 }
 
 func TestAccessPolicyOnHTTP(t *testing.T) {
@@ -128,7 +130,7 @@ func TestAccessPolicyOnHTTP(t *testing.T) {
 		if got := grpc.header.Get("grpc-status"); got != "7" {
 			t.Errorf("gRPC status %q, want PERMISSION_DENIED", got)
 		}
-		r.awaitMetric("aether_access", denials(admin, to, "http", 5), denials(front, to, "http", 1)) // none was retried
+		r.awaitMetric("aether_access", denials(admin, to, "http", 5), strings.Replace(denials(front, to, "http", 1), "8080", "8081", 1)) // none was retried
 
 		upgrade := admin.dial(t, cart.address)
 		upgrade.send("GET / HTTP/1.1\r\nHost: cart\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")

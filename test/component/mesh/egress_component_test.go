@@ -27,7 +27,7 @@ import (
 	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/proxy/livestats"
 	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/keypair"
@@ -381,6 +381,9 @@ func TestEgressTelemetry(t *testing.T) {
 			t.Errorf("the calls give %q, want %s", got, want)
 		}
 	}
+	live := livestats.New(r.plane.Client, slog.New(slog.DiscardHandler))
+	_, err := live.Read(t.Context())
+	must.NoError(t, err)
 	calls("evil evil evil evil evil evil")
 	r.connect(at(r.evil.IP, 22), r.evil.Listen(t, ":22")) // stays open
 	audited := []string{
@@ -392,11 +395,6 @@ func TestEgressTelemetry(t *testing.T) {
 
 	r.setPolicies(policy, nil)
 	r.setTelemetry(&meshv1.Telemetry{Namespace: "shop", AccessLogsEnabled: true, AccessLogSuccessSampleRate: 100, EmitStatsPod: true})
-	admin := envoyadmin.New(r.plane.AdminSocket())
-	defer admin.Close()
-	live := livestats.New(admin, slog.New(slog.DiscardHandler))
-	_, err := live.Read(t.Context())
-	must.NoError(t, err)
 	client, server := r.connect(at(r.good.IP, 3306), mysql)
 	calls("good good closed 403 closed 403")
 	wait.For(t, "top has the names", func() error {
@@ -406,7 +404,16 @@ func TestEgressTelemetry(t *testing.T) {
 		for _, s := range traffic.Series {
 			got[fmt.Sprintf("%s %s:%d %t", s.Client, s.Host, s.Port, s.Failed)] = true
 		}
-		for _, want := range []string{"api.good.test:443 false", "api.good.test:80 false", "api.good.test:3306 false", "evil.test:443 true", "evil.test:80 true"} {
+		for _, s := range traffic.Denials {
+			got[fmt.Sprintf("%s %s:%d tcp=%t audited=%t %d", s.Client, s.Host, s.Port, s.TCP, s.Audited, s.Count)] = true
+		}
+		if slices.ContainsFunc(traffic.Denials, func(s inspect.Series) bool { return s.Host == "api.good.test" }) {
+			t.Fatalf("an allowed host is among the denials: %v", got)
+		}
+		for _, want := range []string{
+			"api.good.test:443 false", "api.good.test:80 false", "api.good.test:3306 false", "evil.test:443 true", "evil.test:80 true",
+			"evil.test:443 tcp=true audited=true 1", "evil.test:80 tcp=false audited=true 1", "evil.test:443 tcp=true audited=false 1", "evil.test:80 tcp=false audited=false 1",
+		} {
 			if !got["shop/app "+want] {
 				return fmt.Errorf("want %s in %v", want, got)
 			}

@@ -151,6 +151,43 @@ tcp web/front > shop/v1: 1 open, 1 opened, 0 failed [mTLS]`
 	}
 }
 
+func TestTopReportsTheDenialsOfAccessPolicies(t *testing.T) {
+	r := newRig(t, plan.Config{})
+	api, other, to := r.pod("web", "api"), r.pod("shop", "other"), r.pod("shop", "db")
+	listener := to.Listen(t, ":3306")
+	to.serve(t, echoPort)
+	web, admin := r.service("web", isHTTP, to.endpoint(echoPort)), r.service("admin", isHTTP, to.endpoint(echoPort+1))
+	r.applyYAML(to, `{allow: [{from: [{namespace: "*"}], ports: [3306, 8080]}]}`, `{mode: Audit, rules: [{action: Allow, from: [{namespace: web}]}]}`)
+	source, c := recorder{livestats.New(r.plane.Client, slog.New(slog.DiscardHandler))}, api.client(t, false)
+	c.expect(http.StatusForbidden, http.MethodGet, admin.address, "") // before the recording, so it is not counted
+	wait.Until(t, "the runtime key applies", func() bool {
+		c.get(web.address)
+		return slices.ContainsFunc(must.Get(source.Read(t.Context()))(t).Series, func(s inspect.Series) bool { return s.Count > 0 })
+	})
+	baseline := must.Get(source.Read(t.Context()))(t)
+
+	c.expect(http.StatusForbidden, http.MethodGet, web.address, "", "echo-status", "403") // not a denial
+	for range 2 {
+		c.expect(http.StatusForbidden, http.MethodGet, admin.address, "")
+		api.dial(t, to.address(dbPort+1)).ends()
+	}
+	other.client(t, false).get(web.address)
+	other.connect(t, to.address(dbPort), listener).works()
+	api.connect(t, to.address(dbPort), listener).works()
+	want := []string{
+		"shop/other > shop/db:3306 tcp=true audited=true: 1", "shop/other > shop/db:8080 tcp=false audited=true: 1",
+		"web/api > shop/db:3307 tcp=true audited=false: 2", "web/api > shop/db:8081 tcp=false audited=false: 2",
+	}
+	wait.For(t, "the report has the denials", func() error {
+		var got []string
+		for _, d := range since(t, baseline, source).Denials {
+			got = append(got, fmt.Sprintf("%s > %s:%d tcp=%t audited=%t: %d", d.Client, d.Peer, d.Port, d.TCP, d.Audited, d.Count))
+		}
+		slices.Sort(got)
+		return wait.Expect(slices.Equal(got, want), "got %q, want %q", got, want)
+	})
+}
+
 // replay is a source that returns an earlier reading first.
 type replay struct {
 	recorder

@@ -24,6 +24,8 @@ import (
 	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/authservice"
+	"aether.io/aether/internal/proxy/calllog"
+	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/xds"
 )
 
@@ -41,6 +43,9 @@ type Config struct {
 
 // Plane is a running Envoy and its xDS server. It is not safe for concurrent use.
 type Plane struct {
+	Client  *envoyadmin.Client
+	CallLog *calllog.Server
+
 	dir       string
 	server    *xds.Server
 	cmd       *exec.Cmd
@@ -67,7 +72,9 @@ func Start(ctx context.Context, c Config) (*Plane, error) {
 
 func (p *Plane) start(ctx context.Context, c Config) error {
 	socket, file := filepath.Join(p.dir, "xds.sock"), filepath.Join(p.dir, "boot.json")
-	server, err := xds.New(xds.Config{Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack})
+	p.Client = envoyadmin.New(p.AdminSocket())
+	p.CallLog = calllog.New(p.Client)
+	server, err := xds.New(xds.Config{Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack, Register: p.CallLog.Register})
 	if err != nil {
 		return fmt.Errorf("create the xDS server: %w", err)
 	}
@@ -209,6 +216,7 @@ func (p *Plane) Admin(ctx context.Context, page string) (string, error) {
 
 // Close stops Envoy and the xDS server.
 func (p *Plane) Close() error {
+	p.Client.Close()
 	_ = p.cmd.Process.Kill()
 	<-p.exited
 	p.cancel()

@@ -67,3 +67,7 @@ route:
       - x-gone
       - x-add
       weight: 1
+typed_per_filter_config:
+  aether.target:
+    '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
+    config: {}

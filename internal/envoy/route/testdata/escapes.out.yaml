@@ -10,3 +10,7 @@ route:
       regex: ^/caf%(?i:C3)%(?i:A9)/a\.b
     substitution: /cart
   timeout: 0s
+typed_per_filter_config:
+  aether.target:
+    '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
+    config: {}

@@ -10,3 +10,7 @@ route:
       regex: ^/cart/?
     substitution: /
   timeout: 0s
+typed_per_filter_config:
+  aether.target:
+    '@type': type.googleapis.com/envoy.config.route.v3.FilterConfig
+    config: {}

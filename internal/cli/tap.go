@@ -1,0 +1,164 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/tap"
+	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/process/run"
+)
+
+// tapInterval is the pause between polls.
+const tapInterval = 500 * time.Millisecond
+
+// tapOptions holds the options of the "tap" command.
+type tapOptions struct {
+	at        target
+	filter    tap.Filter
+	namespace string
+	limit     int
+}
+
+func tapCommand(env Environment) *cobra.Command {
+	o := tapOptions{at: target{env: env}}
+	cmd := &cobra.Command{
+		Use:   "tap route|httproute|grpcroute|ingress|service [NAMESPACE/]NAME",
+		Short: "Show the live requests of a route or Service",
+		Long: `Show each HTTP and gRPC request of a route or a Service when it ends, from Gateways and from
+meshed pods. The kind "route" stands for an HTTPRoute, a GRPCRoute or an Ingress.
+
+The output has the method, host and path that the client sent. It has no queries, path
+parameters, headers or bodies.
+
+The requests come from the proxies and agents, so the command also works while the controller
+is down. It changes no listener and closes no connection. Dropped requests and pods that cannot
+be read are reported on standard error. With -o json, each request is one line of JSON.
+
+On a cluster you need permission to list pods and create pods/portforward.`,
+		Example: `  aetherctl tap route shop/cart
+  aetherctl tap service cart -n shop --status 5xx
+  aetherctl tap HTTPRoute/shop/cart --status failed --limit 10 -o json`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := o.complete(args); err != nil {
+				return err
+			}
+			err := o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
+			if cmd.Context().Err() != nil {
+				return nil // an interrupt is the normal way to stop
+			}
+			return err
+		},
+	}
+	o.at.flags(cmd)
+	s := cmd.Flags()
+	s.StringVarP(&o.namespace, "namespace", "n", "", "namespace of the route or Service (default: default)")
+	s.StringVar(&o.filter.Status, "status", "", "show only these results: codes such as 404, classes such as 5xx, 0 for no response, or failed; separated by commas")
+	s.IntVar(&o.limit, "limit", 0, "exit after this many requests (default: run until interrupted)")
+	return cmd
+}
+
+func (o *tapOptions) complete(args []string) error {
+	q, err := parseQuery(args, o.namespace)
+	switch {
+	case err != nil:
+		return err
+	case q.name == "" || len(args) > 2:
+		return errors.New("specify a kind and a name, as in: tap route shop/cart")
+	case o.limit < 0:
+		return fmt.Errorf("--limit %d: must not be negative", o.limit)
+	}
+	name := cmp.Or(q.namespace, "default") + "/" + q.name
+	switch kind := slices.IndexFunc(tapRouteKinds, func(kind string) bool { return sameKind(kind, q.kind) }); {
+	case kind >= 0:
+		o.filter.RouteKind, o.filter.Route = tapRouteKinds[kind], name
+	case sameKind("Route", q.kind):
+		o.filter.Route = name
+	case sameKind("Service", q.kind) || q.kind == "svc":
+		o.filter.Service = name
+	default:
+		return fmt.Errorf("cannot tap kind %q: use route, httproute, grpcroute, ingress or service", q.kind)
+	}
+	return o.filter.Validate()
+}
+
+func (o *tapOptions) run(ctx context.Context, out, messages io.Writer) error {
+	i, err := o.at.dial()
+	if err != nil {
+		return err
+	}
+	defer i.controller.Close()
+	fleet := i.tap(o.filter)
+	defer fleet.close()
+	batch, err := fleet.poll(ctx)
+	if err != nil {
+		return err
+	}
+	notes, err := i.checkTap(ctx, o.filter)
+	if err != nil {
+		return err
+	}
+	p := tapPrinter{tapOptions: o, out: out, messages: messages}
+	for _, note := range notes {
+		p.note("%s", note)
+	}
+	if p.note("waiting for the requests of %s", tapSubject(o.filter)); o.at.output == "" {
+		fmt.Fprintln(out, tap.Header(o.filter))
+	}
+	for {
+		if done, err := p.print(batch); done || err != nil {
+			return err
+		}
+		_ = run.Sleep(ctx, tapInterval) // ctx is checked below
+		batch, _ = fleet.poll(ctx)      // the batch lists the failures
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+}
+
+// tapPrinter prints the batches of a tap.
+type tapPrinter struct {
+	*tapOptions
+	out, messages io.Writer
+
+	printed int
+	gaps    []top.Gap // those of the last batch, which are not repeated
+}
+
+func (p *tapPrinter) note(format string, args ...any) {
+	fmt.Fprintln(p.messages, "aetherctl: "+printer.OneLine(fmt.Sprintf(format, args...)))
+}
+
+// print reports whether the limit is reached.
+func (p *tapPrinter) print(b tap.Batch) (done bool, err error) {
+	for _, gap := range b.Incomplete {
+		if !slices.Contains(p.gaps, gap) {
+			p.note("incomplete: %s: %s", gap.Source, gap.Message)
+		}
+	}
+	if p.gaps = b.Incomplete; b.Dropped > 0 {
+		p.note("dropped %s that arrived too fast; narrow the tap with --status", printer.Plural(int(b.Dropped), "request"))
+	}
+	for _, r := range b.Requests {
+		if p.at.output != "" {
+			err = json.NewEncoder(p.out).Encode(r)
+		} else {
+			r.Time = r.Time.Local()
+			_, err = fmt.Fprintln(p.out, tap.Line(p.filter, r))
+		}
+		if p.printed++; err != nil || p.printed == p.limit {
+			return true, err
+		}
+	}
+	return false, nil
+}
