@@ -21,6 +21,8 @@ const (
 	stopTimeout = time.Second
 )
 
+var errOldVersion = errors.New("runs a version without aetherctl tap; upgrade it")
+
 // Filter selects the requests of one route or one Service.
 type Filter = inspect.RequestFilter
 
@@ -97,6 +99,8 @@ func (s *source) read(ctx context.Context, q inspect.TapQuery) error {
 	q.Cursor, s.reading = s.cursor, inspect.Requests{}
 	if s.err = s.GetAtMost(ctx, q.Path(), maxReadingBytes, &reading); s.err == nil {
 		s.reading, s.cursor = reading, reading.Cursor
+	} else if errors.Is(s.err, inspect.ErrNoPage) {
+		s.err = errOldVersion
 	}
 	return s.err
 }
@@ -104,8 +108,8 @@ func (s *source) read(ctx context.Context, q inspect.TapQuery) error {
 // gap returns the reason why the last poll may lack requests of the source, or "".
 func (s *source) gap() string {
 	switch {
-	case errors.Is(s.err, inspect.ErrNoPage):
-		return "runs a version without aetherctl tap; upgrade it"
+	case errors.Is(s.err, errOldVersion):
+		return s.err.Error()
 	case s.err != nil:
 		return fmt.Sprintf("cannot be read: %.400s", s.err)
 	}

@@ -193,6 +193,10 @@ func (m strictMesh) checkTop() {
 	if !regexp.MustCompile(want).MatchString(out) || strings.Contains(out, "unreachable") {
 		m.Errorf("want every pod to be reachable, and a row that matches %s:\n%s", want, out)
 	}
+	out = m.Aetherctl("tap", "service", "server", "--status=2xx", "--limit=1", "--namespace="+m.Namespace)
+	if !regexp.MustCompile(`(?m)^[0-9:.]+ +200 .* mTLS +[A-Z]+ `).MatchString(out) {
+		m.Errorf("want a request with mTLS:\n%s", out)
+	}
 }
 
 func (m strictMesh) checkWorkloads() {
