@@ -52,11 +52,10 @@ On a cluster you need permission to list pods and create pods/portforward.`,
 			if err := o.complete(args); err != nil {
 				return err
 			}
-			err := o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
-			if cmd.Context().Err() != nil {
-				return nil // an interrupt is the normal way to stop
+			if err := o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr()); cmd.Context().Err() == nil {
+				return err
 			}
-			return err
+			return nil // an interrupt is the normal way to stop
 		},
 	}
 	o.at.flags(cmd)
@@ -98,7 +97,7 @@ func (o *tapOptions) run(ctx context.Context, out, messages io.Writer) error {
 	}
 	defer i.controller.Close()
 	fleet := i.tap(o.filter)
-	defer fleet.close()
+	defer fleet.close() //nolint:contextcheck // the tap must also stop after an interrupt
 	batch, err := fleet.poll(ctx)
 	if err != nil {
 		return err

@@ -71,7 +71,7 @@ func (h *Hub) Read(ctx context.Context, q inspect.TapQuery) (inspect.Requests, e
 		return inspect.Requests{}, fmt.Errorf("parameter tap: must have 1 to %d bytes", maxName)
 	}
 	from, err := parseCursor(q.Cursor)
-	if err = errors.Join(q.Filter.Validate(), err); err != nil {
+	if err := errors.Join(q.Filter.Validate(), err); err != nil {
 		return inspect.Requests{}, err
 	}
 	t, changed, err := h.use(key{q.Name, q.Filter}, q.Stop)

@@ -58,8 +58,8 @@ func TestTapReportsTheRequestsOfPods(t *testing.T) {
 			front.client(t, true).expect(http.StatusOK, http.MethodPost, rpc.address+"/"+status, "", "content-type", "application/grpc")
 		}
 		raw := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+cart.address+"?secret", http.NoBody))(t)
-		raw.Host, raw.URL.Opaque = "cart", "/outer/\xff\u202e"                          // only HTTP/2 can carry these bytes
-		must.NoError(t, must.Get(front.client(t, true).RoundTrip(raw))(t).Body.Close()) //nolint:bodyclose // closed here
+		raw.Host, raw.URL.Opaque = "cart", "/outer/\xff\u202e" // only HTTP/2 can carry these bytes
+		must.NoError(t, must.Get(front.client(t, true).RoundTrip(raw))(t).Body.Close())
 		want := []string{
 			"shop/back PURGE " + v2.address + `/direct 200  "" mTLS failed=false`,
 			"web/front GET " + cart.address + `/again 503  "shop/producer" mTLS failed=true`,
