@@ -82,7 +82,7 @@ build: $(EMBEDDED) ## build the programs into bin/ (GOOS and GOARCH cross-compil
 	@GOOS=$(GOOS) GOARCH=$(GOARCH) $(GO) build -ldflags '$(LDFLAGS)' -o bin/ $(addprefix ./cmd/,$(COMMANDS))
 
 .PHONY: demo
-demo: build envoy ## run a guided demo in standalone mode (KEEP=1 keeps it running)
+demo: build envoy ## run a guided demo in standalone mode (KEEP=1 keeps it running, with its console)
 	@$(GO) build -o .build/demo ./test/demo
 	@.build/demo $(if $(KEEP),-keep)
 

@@ -88,6 +88,7 @@ nav:
           - guides/multi-cluster.md
       - Installation:
           - guides/gitops.md
+          - guides/console.md
           - guides/access-logs.md
           - guides/telemetry.md
           - guides/external-ca.md
@@ -170,6 +171,9 @@ nav:
           - reference/inspection.md
           - reference/trace.md
           - reference/top.md
+          - reference/tap.md
+          - reference/console.md
+          - reference/bundle.md
           - reference/checks.md
           - reference/codes.md
       - Status and telemetry:

@@ -152,11 +152,11 @@ func (s *consoleSource) traffic(ctx context.Context) (top.Report, error) {
 }
 
 func (s *consoleSource) checks(ctx context.Context) (check.Report, error) {
-	client, current, err := s.at.client()
+	config, err := s.at.remoteConfig()
 	if err != nil {
 		return check.Report{}, err
 	}
-	return check.Run(ctx, check.Config{Remote: remote.Config{Client: client, Namespace: s.at.release, Context: current}})
+	return check.Run(ctx, check.Config{Remote: config})
 }
 
 func (s *consoleSource) workloads(ctx context.Context, namespace string) (console.Workloads, error) {

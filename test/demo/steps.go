@@ -62,7 +62,7 @@ func (d *demo) run(ctx context.Context, aetherctl, envoy, examples string) error
 		return err
 	}
 	if d.keep {
-		d.keepRunning(ctx)
+		return d.keepRunning(ctx, aetherctl)
 	}
 	return nil
 }
@@ -337,15 +337,4 @@ func (d *demo) killOne(ctx context.Context, name string) error {
 	script.Printf("%s killed (pid %d) and restarted (pid %d); a route written meanwhile answered 200 after %s (%s after the kill)",
 		name, old, pid, took.Round(time.Millisecond), time.Since(began).Round(time.Millisecond))
 	return nil
-}
-
-func (d *demo) keepRunning(ctx context.Context) {
-	script.Printf("")
-	fmt.Printf("Aether is still running. Try:\n")
-	script.Printf("curl -H 'Host: shop.example.com' http://127.0.0.1:%d/", httpPort+d.offset)
-	script.Printf("edit the files in %s", d.in.Dir)
-	script.Printf("bin/aetherctl status --state-dir %s", d.in.State.Root())
-	script.Printf("bin/aetherctl get proxies --state-dir %s", d.in.State.Root())
-	fmt.Printf("Press Ctrl-C to stop Aether and remove the demo's files.\n")
-	<-ctx.Done()
 }
