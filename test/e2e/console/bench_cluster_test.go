@@ -99,7 +99,7 @@ func measure(b *testing.B, command func(string) *exec.Cmd) {
 				record("services-page-ms", start)
 				search("search-services-ms", "bench-9/s99", "2 Services")
 				start = time.Now()
-				w.Visit("trace?url=http://h7.example.com:8080", "HTTPRoute/bench-7/r7")
+				w.Visit(url+"trace?url=http://h7.example.com:8080", "HTTPRoute/bench-7/r7")
 				record("trace-page-ms", start)
 			}
 			stop()
