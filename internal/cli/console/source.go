@@ -84,5 +84,5 @@ type Workload struct {
 // Tap reads single requests.
 type Tap struct {
 	Poll  func(context.Context) (tap.Batch, error)
-	Close func() // closes the connections; the next Poll opens others
+	Close func() // ends the tap; the next Poll starts another
 }
