@@ -44,7 +44,7 @@ type feed[T any] struct {
 	schedule
 	spawn spawner
 	load  func(ctx context.Context, last T) (T, error)
-	idle  func() // optional; called when loading stops
+	idle  func() // optional; called when loading stops, and the feed then forgets its value
 	wake  run.Signal
 
 	mu      sync.Mutex // guards the fields below
@@ -124,6 +124,7 @@ func (f *feed[T]) run(ctx context.Context) {
 		if untilIdle <= 0 || ctx.Err() != nil {
 			if f.running = false; f.idle != nil {
 				f.idle()
+				f.last = reading[T]{stale: true}
 			}
 			f.mu.Unlock()
 			return

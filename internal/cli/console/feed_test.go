@@ -34,8 +34,8 @@ func TestAFeedLoadsOnlyWhileItIsRead(t *testing.T) {
 		if time.Sleep(time.Hour); loads.Load() != 4 || stops.Load() != 1 {
 			t.Errorf("%d loads and %d stops, want 4 loads within the linger time", loads.Load(), stops.Load())
 		}
-		if r := f.read(t.Context()); r.value != 5 {
-			t.Errorf("after a pause, a read returned %+v, want a new value", r)
+		if r := f.read(t.Context()); r.value != 1 || loads.Load() != 5 {
+			t.Errorf("after a pause, a read returned %+v, want a new start", r)
 		}
 	})
 }

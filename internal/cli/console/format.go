@@ -14,12 +14,13 @@ import (
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/trace"
 )
 
 // functions returns the functions of the templates. They return plain strings, which the templates escape.
 func functions() template.FuncMap {
 	return template.FuncMap{
-		"link": link, "objectLink": objectLink, "backendLink": backendLink,
+		"link": link, "objectLink": objectLink, "backendLink": backendLink, "traceLink": traceLink,
 		"rate": rate, "percent": percent, "latency": latency, "count": count, "plural": plural, "sentence": sentence,
 		"join":  func(list []string) string { return strings.Join(list, ", ") },
 		"some":  func(list []string) string { return strings.Join(abridge.List(list, 3), ", ") },
@@ -49,6 +50,10 @@ func objectLink(name string) string {
 func backendLink(backend string) string {
 	service, _, _ := strings.Cut(backend, ":")
 	return link("mesh", "service", service)
+}
+
+func traceLink(in trace.Input, gateway string) string {
+	return link("trace", "url", in.URL, "method", in.Method, "headers", strings.Join(in.Headers, "\n"), "gateway", gateway)
 }
 
 func rate(perSecond float64) string {

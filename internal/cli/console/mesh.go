@@ -25,6 +25,7 @@ type meshPage struct {
 	Namespace, Service string // Service is namespace/name
 	Error              string
 
+	Measured bool
 	Graph    *graph
 	Calls    []*call
 	Empty    string // why there are no calls
@@ -62,7 +63,9 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 	c.traffic.want()
 	if v.Namespace == "" && v.Service == "" {
 		c.status.want() // a change of status reloads the objects
-		v.listPlaces(p, c.readObjects(ctx, p, "Services without traffic"), c.readTraffic(ctx, p))
+		objects, traffic := c.readObjects(ctx, p, "Services without traffic"), c.readTraffic(ctx, p)
+		v.Measured = traffic.isMeasured()
+		v.listPlaces(p, objects, traffic)
 		return v
 	}
 	service, isService := key.ParseName(v.Service)
@@ -71,6 +74,7 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 		return v
 	}
 	p.Title = "Mesh: " + cmp.Or(v.Service, v.Namespace)
+	traffic := c.readTraffic(ctx, p)
 	var pods []Workload
 	if c.source.Workloads != nil {
 		w := read(ctx, p, c.workloads.get(v.Namespace), "their membership and the Services of callers")
@@ -79,8 +83,8 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 		}
 		pods = w.Pods
 	}
-	calls := newCallSet(v.Namespace, pods).collect(c.readTraffic(ctx, p).Report, v.Service)
-	v.Graph = drawGraph(calls, v.Namespace, v.Service)
+	calls := newCallSet(v.Namespace, pods).collect(traffic.Report, v.Service)
+	v.Measured, v.Graph = traffic.isMeasured(), drawGraph(calls, v.Namespace, v.Service)
 	v.Calls, v.Pager = paginate(p, "mesh", calls)
 	v.describePods(pods, service.Name)
 	return v

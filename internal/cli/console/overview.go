@@ -27,6 +27,7 @@ type overviewPage struct {
 	Health   []tile
 	Charts   []chart
 	Busiest  []top.RequestRow
+	Measured bool
 	Checks   []check.Check
 }
 
@@ -60,7 +61,7 @@ func (c *Console) overview(ctx context.Context, p *page) overviewPage {
 	v.Health = health(components, status)
 	v.Problems, v.Verdict = group(problems, limit), verdict(problems, len(p.Notices) == 0)
 	traffic := c.readTraffic(ctx, p)
-	v.Charts, v.Busiest = traffic.charts(), traffic.Routes[:min(len(traffic.Routes), busiestRoutes)]
+	v.Measured, v.Charts, v.Busiest = traffic.isMeasured(), traffic.charts(), traffic.Routes[:min(len(traffic.Routes), busiestRoutes)]
 	return v
 }
 
@@ -141,7 +142,7 @@ func roleTile(name string, role Role, components []Component, status *statusInde
 const caWarning = 7 * 24 * time.Hour
 
 func caTile(status *statusIndex) tile {
-	t := tile{Name: "Certificate authority", Figure: "Not read", Badge: badge{neutral, "Unknown"}}
+	t := tile{Name: "CA", Figure: "Not read", Badge: badge{neutral, "Unknown"}}
 	if status == nil || status.CA.Mode == "" {
 		return t
 	}

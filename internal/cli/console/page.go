@@ -17,15 +17,16 @@ import (
 //go:embed assets templates
 var files embed.FS
 
-// maxNotices limits the notices of a page. A large cluster can have one for each node.
-const maxNotices = 4
+// A page shows the first notices, and has further ones on request. A large cluster can have one for each node.
+const shownNotices, maxNotices = 3, 50
 
 // page holds the parts that all views share.
 type page struct {
 	Title, Section string
 	Location       string
 	Notices        []notice // why the view is empty or partial
-	Omitted        int      // notices beyond the limit
+	More           []notice // those after shownNotices
+	Omitted        int      // those after maxNotices
 	Loading        bool     // a feed has no current value yet
 	RefreshSeconds int
 
@@ -61,9 +62,11 @@ type badge struct {
 
 func (p *page) note(t tone, format string, args ...any) {
 	switch n := (notice{t, fmt.Sprintf(format, args...)}); {
-	case slices.Contains(p.Notices, n):
-	case len(p.Notices) < maxNotices:
+	case slices.Contains(p.Notices, n), slices.Contains(p.More, n):
+	case len(p.Notices) < shownNotices:
 		p.Notices = append(p.Notices, n)
+	case len(p.More) < maxNotices-shownNotices:
+		p.More = append(p.More, n)
 	default:
 		p.Omitted++
 	}

@@ -64,6 +64,7 @@ type requestsPage struct {
 	Error      string
 	Active     []activeObject // the routes and Services with traffic
 	Pager      pager
+	Measured   bool
 	IsService  bool
 
 	Requests      []request
@@ -80,7 +81,9 @@ func (c *Console) requestsView(ctx context.Context, p *page) requestsPage {
 	p.Title, p.RefreshSeconds = "Requests", 1
 	v := requestsPage{Of: strings.TrimSpace(p.query.Get("of")), Status: strings.TrimSpace(p.query.Get("status"))}
 	if v.Of == "" {
-		v.Active, v.Pager = paginate(p, "requests", c.readTraffic(ctx, p).active())
+		traffic := c.readTraffic(ctx, p)
+		v.Measured = traffic.isMeasured()
+		v.Active, v.Pager = paginate(p, "requests", traffic.active())
 		return v
 	}
 	traffic := c.traffic.want().value
@@ -97,9 +100,13 @@ func (c *Console) requestsView(ctx context.Context, p *page) requestsPage {
 		v.Error = err.Error()
 		return v
 	}
-	if log := read(ctx, p, c.taps.get(filter), "new requests"); log != nil {
-		noteGaps(p, log.incomplete)
+	f := c.taps.get(filter)
+	r := f.read(ctx)
+	if log := explain(p, f, r, "new requests"); log != nil {
 		v.Requests, v.Seen, v.Dropped = log.requests, log.seen, log.dropped
+	}
+	if v.Measured = r.value != nil && r.err == nil; v.Measured {
+		noteGaps(p, r.value.incomplete)
 	}
 	if len(v.Requests) == 0 {
 		v.Empty = whyNoRequests(k, v.Status, traffic, c.objects.want().value)

@@ -27,6 +27,7 @@ type routePage struct {
 	Route    *route // nil if it is not known
 	HasTap   bool   // its traffic consists of requests
 	Problems []*problemGroup
+	Measured bool
 	Traffic  []top.RequestRow
 	Sites    []trace.Site
 
@@ -60,7 +61,9 @@ func (c *Console) routeView(ctx context.Context, p *page) routePage {
 		}
 		return v
 	}
-	v.Route, v.HasTap, v.Problems, v.Traffic = all[i], hasRequests(k.Kind), group(all[i].Problems, pageSize), c.readTraffic(ctx, p).byRoute()[k]
+	traffic := c.readTraffic(ctx, p)
+	v.Route, v.HasTap, v.Problems = all[i], hasRequests(k.Kind), group(all[i].Problems, pageSize)
+	v.Measured, v.Traffic = traffic.isMeasured(), traffic.byRoute()[k]
 	var info trace.RouteInfo
 	if o != nil {
 		o.graph.Lock()

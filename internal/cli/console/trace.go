@@ -104,6 +104,11 @@ func (v *tracePage) show(r *trace.Result, err error) {
 		v.Error = strings.Replace(err.Error(), "add --from", "enter a caller under More options", 1)
 		return
 	}
+	for i := range r.Outcomes { // the diagram shows only what the rule rewrites
+		if o := &r.Outcomes[i]; strings.HasSuffix(r.Request.URL, "://"+o.Host+o.Path) || strings.HasSuffix(r.Request.URL+"/", "://"+o.Host+o.Path) {
+			o.Host, o.Path = "", ""
+		}
+	}
 	all := len(r.Candidates)
 	if r.Rule != nil {
 		r.Candidates = slices.DeleteFunc(r.Candidates, trace.Candidate.Distant)
@@ -146,8 +151,8 @@ func (o *objectIndex) examples() (urls []string) {
 			continue
 		}
 		for _, s := range trace.DescribeRoute(o.Translation, r.Key).Sites {
-			if first := s.Rules[0].URL; first != "" && !slices.Contains(urls, first) {
-				urls = append(urls, first)
+			if last := s.Rules[len(s.Rules)-1].Example.URL; last != "" && !slices.Contains(urls, last) {
+				urls = append(urls, last)
 				break
 			}
 		}

@@ -57,6 +57,9 @@ func (c *Console) readTraffic(ctx context.Context, p *page) *trafficHistory {
 	return r.value
 }
 
+// isMeasured reports whether a lack of rows means a lack of traffic.
+func (h *trafficHistory) isMeasured() bool { return h.Sources > 0 }
+
 func noteGaps(p *page, gaps []top.Gap) {
 	for _, g := range gaps {
 		p.note(warning, "The traffic of %s is missing in part or in full: %s", g.Source, g.Message)

@@ -3,6 +3,7 @@ package trace
 import (
 	"cmp"
 	"fmt"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -91,7 +92,7 @@ type RuleInfo struct {
 	Filters  []Filter
 	Policies []Policy
 	Outcomes []Outcome
-	URL      string // a request to the first host of the Site, for [Run]; other conditions of the match may reject it
+	Example  Input // a request for the first host of the Site; zero if the path is a regular expression, or in the mesh
 }
 
 // DescribeRoute returns the rules of a route or an Ingress that are in effect, with their policies and backends.
@@ -162,7 +163,7 @@ func (info *RouteInfo) add(parent, host, gateway string, rules []RuleInfo) {
 	}
 	i := slices.IndexFunc(info.Sites, func(s Site) bool {
 		return (s.Gateway == "") == (gateway == "") && slices.EqualFunc(s.Rules, rules, func(a, b RuleInfo) bool {
-			a.URL, b.URL = "", ""
+			a.Example, b.Example = Input{}, Input{}
 			return reflect.DeepEqual(a, b)
 		})
 	})
@@ -190,11 +191,33 @@ func (a *attempt) describeEntries(k object.Key, entries []table.Entry, origin st
 		a.addWeighted(rule)
 		info := RuleInfo{Rule: *a.Rule, Filters: a.Filters, Policies: a.Policies, Outcomes: a.Outcomes}
 		if origin != "" && e.Path.Kind != route.PathRegex {
-			info.URL = origin + cmp.Or(e.Path.Value, "/")
+			info.Example = example(e.Route, origin)
 		}
 		list = append(list, info)
 	}
 	return list
+}
+
+// example returns a request that meets the exact conditions of a match.
+func example(r route.Route, origin string) Input {
+	in, query := Input{URL: origin + cmp.Or(r.Path.Value, "/"), Method: r.Method}, url.Values{}
+	for _, h := range r.Headers {
+		if !h.Regex && !h.Invert && token.MatchString(h.Name) {
+			in.Headers = append(in.Headers, h.Name+": "+h.Value)
+		}
+	}
+	for _, q := range r.Query {
+		if !q.Regex {
+			query.Set(q.Name, q.Value)
+		}
+	}
+	if len(query) > 0 {
+		in.URL += "?" + query.Encode()
+	}
+	if r.GRPC {
+		in.Method = "POST"
+	}
+	return in
 }
 
 // addWeighted records the outcomes of a rule for requests without a session.
@@ -238,11 +261,11 @@ func (a *attempt) failed(rule selectedRule) Outcome {
 }
 
 // describeForward describes the layer 4 route k, if it receives the connections for a host.
-func (a *attempt) describeForward(k object.Key, host, url string) []RuleInfo {
+func (a *attempt) describeForward(k object.Key, host, address string) []RuleInfo {
 	a.Request.ServerName = host
 	if a.traceLayer4(); a.forwarder != k {
 		return nil
 	}
 	a.Rule.Hostname = ""
-	return []RuleInfo{{Rule: *a.Rule, Policies: a.Policies, Outcomes: a.Outcomes, URL: url}}
+	return []RuleInfo{{Rule: *a.Rule, Policies: a.Policies, Outcomes: a.Outcomes, Example: Input{URL: address}}}
 }

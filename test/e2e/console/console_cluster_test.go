@@ -87,7 +87,7 @@ func TestConsole(t *testing.T) {
 	w := console.Open(t, address)
 
 	w.Visit("", "errors", hostileName, hostileFile, `<img src=x onerror=alert(1)>\u202egnp`, "Fix",
-		"Controllers Healthy 1 of 1 ready", "Proxies Healthy", "Certificate authority Healthy", "Requests per second", "default/shop HTTPRoute Gateway default/web")
+		"Controllers Healthy 1 of 1 ready", "Proxies Healthy", "CA Healthy", "Requests per second", "default/shop HTTPRoute Gateway default/web")
 	w.Audit()
 	routes(w)
 	traces(w, offset)
@@ -128,6 +128,8 @@ func routes(w *console.Window) {
 	w.Audit()
 	w.Visit("route?name=HTTPRoute/default/hostile", `x-user="><marquee>header</marquee>`, "500 from the proxy", "ResolvedRefs False")
 	w.Audit()
+	w.Click(`main a[href^="trace"]`)
+	w.Shows("Rule HTTPRoute/default/hostile", "The proxy responds with 500")
 	w.Visit("route?name=Ingress/default/blog", "Prefix /posts", "default/shop:80", "1 of 1 have accepted the route")
 	w.Visit("route?name=TCPRoute/default/db", "listener db", "All connections", "default/shop:80", "1 of 1 have accepted the route")
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -149,7 +150,7 @@ func TestPodsConsole(t *testing.T) {
 	must.NoError(t, clientcmd.WriteToFile(*config, kubeconfig))
 	w.URL, _ = console.Start(t, exec.Command(filepath.Join(r.Programs, "aetherctl"), "console", "--kubeconfig", kubeconfig))
 	w.Visit("", "you need permission to list pods in namespace aether-system", "No problems in the parts that were read")
-	w.Visit("mesh?namespace=shop", "4 pods in the mesh", "Cannot read live traffic")
+	w.Visit("mesh?namespace=shop", "4 pods in the mesh", "Cannot read live traffic", "Traffic is not being measured")
 }
 
 // saveScreenshot waits until the page has enough data to look like one in use.
@@ -166,7 +167,9 @@ func saveScreenshot(t *testing.T, w *console.Window, name string) {
 		w.Value(`document.getElementById("theme").click()`)
 		defer w.Value(`document.getElementById("theme").click()`)
 	}
-	w.Resize(1280, map[string]int{"overview": 800, "route": 690, "trace": 720, "mesh": 800, "requests": 520}[name], 1.5)
+	last := map[string]string{"overview": ".charts", "route": "[data-key=proxies]", "trace": "[data-key=candidates]", "mesh": "[data-key=calls]", "requests": "tbody tr:nth-child(8)"}
+	bottom := must.Get(strconv.Atoi(w.Value(fmt.Sprintf(`Math.ceil(document.querySelector(%q).getBoundingClientRect().bottom)`, last[name]))))(t)
+	w.Resize(1280, bottom+9, 1.5)
 	must.NoError(t, os.MkdirAll(*screenshots, 0o755))
 	must.NoError(t, os.WriteFile(filepath.Join(*screenshots, name+".png"), w.Screenshot(), 0o644))
 }

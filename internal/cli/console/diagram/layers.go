@@ -3,6 +3,7 @@ package diagram
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 )
@@ -12,7 +13,8 @@ const (
 	NodeWidth, NodeHeight   = 156.0, 52.0
 	LabelWidth, LabelHeight = 112.0, 38.0
 
-	columnGap, rowGap, margin = 24.0, 14.0, 8.0
+	columnGap, rowGap, margin = 34.0, 16.0, 8.0
+	arrowLength               = 10.0 // a line is straight below its arrowhead
 )
 
 // Edge joins two nodes, by their indexes.
@@ -212,11 +214,13 @@ func path(chain []*box, backward bool) string {
 	if backward {
 		slices.Reverse(points)
 	}
+	end := points[len(points)-1]
+	points[len(points)-1].X -= math.Copysign(arrowLength, end.X-points[0].X)
 	var d strings.Builder
 	fmt.Fprintf(&d, "M%.0f %.0f", points[0].X, points[0].Y)
 	for n, to := range points[1:] {
 		from := points[n]
 		fmt.Fprintf(&d, "C%.0f %.0f %.0f %.0f %.0f %.0f", (from.X+to.X)/2, from.Y, (from.X+to.X)/2, to.Y, to.X, to.Y)
 	}
-	return d.String()
+	return fmt.Sprintf("%sH%.0f", &d, end.X)
 }
