@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -114,10 +115,16 @@ func (c *call) compare(o *call) int {
 type callSet struct {
 	namespace string
 	services  map[string][]string // by account, both as namespace/name
+	proxies   map[string]bool     // the accounts of gateway proxies
 }
 
-func newCallSet(namespace string, pods []Workload) callSet {
-	s := callSet{namespace: namespace, services: map[string][]string{}}
+func newCallSet(namespace string, pods []Workload, proxies []fleet.Proxy) callSet {
+	s := callSet{namespace: namespace, services: map[string][]string{}, proxies: map[string]bool{}}
+	for _, p := range proxies {
+		if _, path, found := strings.Cut(p.Identity, "/ns/"); found && roleOf(p) == Proxy {
+			s.proxies[strings.Replace(path, "/sa/", "/", 1)] = true
+		}
+	}
 	for _, w := range pods {
 		account, names := namespace+"/"+w.ServiceAccount, w.Services
 		if w.Meshed && len(names) == 0 {
@@ -191,7 +198,8 @@ func (s callSet) collect(r top.Report, service string) (calls []*call) {
 func (s callSet) addDenial(calls []*call, d top.DenialRow) []*call {
 	own := s.call(d.Flow)
 	alike := slices.DeleteFunc(slices.Clone(calls), func(c *call) bool {
-		return c.From != own.From || c.To != own.To || c.Port != own.Port && c.To.Kind == outsideParty || c.HTTP != nil && d.TCP || c.TCP != nil && !d.TCP
+		sameCaller := c.From == own.From || c.From.Kind == gatewayParty && s.proxies[d.Client]
+		return !sameCaller || c.To != own.To || c.Port != own.Port && c.To.Kind == outsideParty || c.HTTP != nil && d.TCP || c.TCP != nil && !d.TCP
 	})
 	if len(alike) == 1 {
 		own = alike[0]

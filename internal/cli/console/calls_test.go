@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -18,6 +19,7 @@ func TestCallsJoinAccountsWithServices(t *testing.T) {
 		{ServiceAccount: "default", Meshed: true, Services: []string{"blog"}},
 		{ServiceAccount: "default", Meshed: true}, // a Job, whose calls are not those of blog
 	}
+	proxies := []fleet.Proxy{{Peer: fleet.Peer{Identity: "spiffe://cluster.local/ns/aether-system/sa/proxy"}}}
 	r := top.Report{
 		Services: []top.RequestRow{
 			{Flow: inspect.Flow{Gateway: "edge/public", Service: "shop/web", Port: 80}},
@@ -29,12 +31,13 @@ func TestCallsJoinAccountsWithServices(t *testing.T) {
 		Denials: []top.DenialRow{
 			{Flow: inspect.Flow{Client: "shop/default", Peer: "shop/web", Port: 8080}, Count: 20, PerSecond: 2},
 			{Flow: inspect.Flow{Client: "shop/web", Host: "api.example.com", Port: 443}, PerSecond: 1, Audited: true},
+			{Flow: inspect.Flow{Client: "aether-system/proxy", Peer: "shop/web", Port: 8080}, PerSecond: 3, Audited: true},
 		},
 	}
 	const denied, toDB = "ServiceAccount shop/default > Service shop/web:80 2.0/s denied", "Service shop/web > Service shop/db:5432"
 	for service, want := range map[string][]string{
 		"": {
-			denied, "Service shop/web > Outside api.example.com:443 1.0/s audited", "Gateway edge/public > Service shop/web:80",
+			denied, "Gateway edge/public > Service shop/web:80 3.0/s audited", "Service shop/web > Outside api.example.com:443 1.0/s audited",
 			"Service shop/web > Outside api.example.com:80", toDB,
 		},
 		"shop/db":   {toDB},
@@ -42,14 +45,14 @@ func TestCallsJoinAccountsWithServices(t *testing.T) {
 		"shop/none": nil,
 	} {
 		var got []string
-		for _, c := range newCallSet("shop", pods).collect(r, service) {
+		for _, c := range newCallSet("shop", pods, proxies).collect(r, service) {
 			got = append(got, strings.TrimSpace(fmt.Sprintf("%s %s > %s %s:%d %s", c.From.Kind, c.From.Name, c.To.Kind, c.To.Name, c.Port, c.Trouble().Text)))
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("service %q (-want +got):\n%s", service, diff)
 		}
 	}
-	if got := newCallSet("shop", pods).collect(r, "")[0].HTTP.SuccessRate; got != 0.75 || r.Services[1].SuccessRate != 1 {
+	if got := newCallSet("shop", pods, proxies).collect(r, "")[0].HTTP.SuccessRate; got != 0.75 || r.Services[1].SuccessRate != 1 {
 		t.Errorf("the success rate of a call with denials is %v, want 0.75 and an unchanged report", got)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/analyze"
@@ -83,7 +84,11 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 		}
 		pods = w.Pods
 	}
-	calls := newCallSet(v.Namespace, pods).collect(traffic.Report, v.Service)
+	var proxies []fleet.Proxy
+	if len(traffic.Denials) > 0 { // a denial names a Gateway by the account of its proxies
+		proxies = cmp.Or(c.status.read(ctx).value, &statusIndex{}).Proxies
+	}
+	calls := newCallSet(v.Namespace, pods, proxies).collect(traffic.Report, v.Service)
 	v.Measured, v.Graph = traffic.isMeasured(), drawGraph(calls, v.Namespace, v.Service)
 	v.Calls, v.Pager = paginate(p, "mesh", calls)
 	v.describePods(pods, service.Name)
