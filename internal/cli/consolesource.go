@@ -4,8 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/utils/ptr"
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/console"
@@ -69,7 +74,8 @@ func (s *consoleSource) status(ctx context.Context) (console.Status, error) {
 	if err != nil {
 		return console.Status{}, i.explain(err)
 	}
-	out := console.Status{Documents: f.docs, Proxies: f.proxies, Problems: consoleProblems(f.withIngressNotes())}
+	f = f.withIngressNotes()
+	out := console.Status{Documents: f.docs, Proxies: f.proxies, Problems: consoleProblems(f), Idle: idleProblems(f)}
 	if err := i.controller.Get(ctx, inspect.CAPath, &out.CA); err != nil && !errors.Is(err, inspect.ErrNoPage) {
 		return out, i.explain(err)
 	}
@@ -84,6 +90,13 @@ func consoleProblems(f findings) (list []console.Problem) {
 			Fix: `Remove the cause that the message names. The controller's log has details, and "aetherctl get processes" locates it.`,
 		})
 	}
+	for _, text := range f.unseen {
+		list = append(list, console.Problem{Title: "a controller replica does not report", Message: text, Fix: `Read its log, which "aetherctl get processes" locates.`})
+	}
+	return list
+}
+
+func idleProblems(f findings) (list []console.Problem) {
 	for _, o := range f.idle {
 		if f.settled {
 			list = append(list, console.Problem{
@@ -91,9 +104,6 @@ func consoleProblems(f findings) (list []console.Problem) {
 				Fix: "Correct the reference, unless the object is meant for another controller.",
 			})
 		}
-	}
-	for _, text := range f.unseen {
-		list = append(list, console.Problem{Title: "a controller replica does not report", Message: text, Fix: `Read its log, which "aetherctl get processes" locates.`})
 	}
 	return list
 }
@@ -165,7 +175,13 @@ func (s *consoleSource) checks(ctx context.Context) (check.Report, error) {
 func (s *consoleSource) workloads(ctx context.Context, namespace string) (console.Workloads, error) {
 	var warnings strings.Builder
 	list, err := listWorkloads(ctx, s.instance, namespace, &warnings)
+	if err != nil {
+		return console.Workloads{}, err
+	}
 	out := console.Workloads{Warnings: warningLines(warnings.String())}
+	if out.Unready, err = unreadyServices(ctx, s.instance.cluster, namespace); err != nil {
+		out.Warnings = append(out.Warnings, "Services without endpoints are unknown: "+err.Error())
+	}
 	for _, w := range list {
 		pod := console.Workload{Name: w.Name, ServiceAccount: w.ServiceAccount, Meshed: w.Meshed, MTLS: w.MTLS, Reason: w.Reason, Message: w.Message}
 		for _, port := range w.Ports {
@@ -173,5 +189,17 @@ func (s *consoleSource) workloads(ctx context.Context, namespace string) (consol
 		}
 		out.Pods = append(out.Pods, pod)
 	}
-	return out, err
+	return out, nil
+}
+
+// unreadyServices returns the sorted names of the Services whose EndpointSlices have no ready endpoint.
+func unreadyServices(ctx context.Context, cluster *remote.Installation, namespace string) ([]string, error) {
+	in := remote.Collection{Resource: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), Namespace: namespace}
+	list, err := remote.Select[discoveryv1.EndpointSlice](ctx, cluster, in, remote.Selector{Labels: discoveryv1.LabelServiceName})
+	ready := map[string]bool{}
+	for _, s := range list {
+		name := s.Labels[discoveryv1.LabelServiceName]
+		ready[name] = ready[name] || slices.ContainsFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) })
+	}
+	return filter(slices.Sorted(maps.Keys(ready)), func(name string) bool { return !ready[name] }), err
 }

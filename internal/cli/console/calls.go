@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
@@ -125,6 +127,11 @@ func newCallSet(namespace string, pods []Workload, proxies []fleet.Proxy) callSe
 			s.proxies[strings.Replace(path, "/sa/", "/", 1)] = true
 		}
 	}
+	s.addPods(namespace, pods)
+	return s
+}
+
+func (s callSet) addPods(namespace string, pods []Workload) {
 	for _, w := range pods {
 		account, names := namespace+"/"+w.ServiceAccount, w.Services
 		if w.Meshed && len(names) == 0 {
@@ -136,7 +143,20 @@ func newCallSet(namespace string, pods []Workload, proxies []fleet.Proxy) callSe
 			}
 		}
 	}
-	return s
+}
+
+// mutualNamespaces returns the other namespaces that have both a calling account and a called Service, sorted.
+func mutualNamespaces(calls []*call, own string) []string {
+	callers, called := sets.New[string](), sets.New[string]()
+	for _, c := range calls {
+		if namespace, _, _ := strings.Cut(c.From.Name, "/"); c.From.Kind == accountParty {
+			callers.Insert(namespace)
+		}
+		if namespace, _, _ := strings.Cut(c.To.Name, "/"); c.To.Kind == serviceParty {
+			called.Insert(namespace)
+		}
+	}
+	return sets.List(callers.Intersection(called).Delete(own))
 }
 
 func (s callSet) account(name string) party {

@@ -68,3 +68,14 @@ func TestALargeGraphKeepsTheCallsWithTrouble(t *testing.T) {
 		t.Errorf("%d edges from %v to %v, and %d omitted", len(g.Edges), g.Edges[0].To, g.Edges[len(g.Edges)-1].To, g.Omitted)
 	}
 }
+
+func TestSimilarNamesGetDifferentLabels(t *testing.T) {
+	names := []string{"payments-api-eu-west-production", "payments-api-us-east-production", "payments-worker", "recommendation-service"}
+	var got []string
+	for _, name := range names {
+		got = append(got, distinguish(name, names))
+	}
+	if diff := cmp.Diff([]string{"…eu-west…duction", "…us-east…duction", "payments-worker", "recommen…service"}, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

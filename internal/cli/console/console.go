@@ -99,7 +99,7 @@ func (c *Console) startFeeds(spawn spawner) {
 	s := c.source
 	c.status = newFeed(spawn, schedule{what: "the controller's status", interval: 3 * time.Second}, c.loadStatus)
 	c.components = newFeed(spawn, schedule{what: "Aether's components", interval: 5 * time.Second}, stateless(s.Components))
-	c.objects = newFeed(spawn, schedule{what: "the objects", interval: 2 * time.Minute, rest: 10}, c.loadObjects)
+	c.objects = newFeed(spawn, schedule{what: "the objects", interval: 2 * time.Minute}, c.loadObjects)
 	c.traffic = newFeed(spawn, schedule{what: "live traffic", interval: 2 * time.Second, linger: historyLength, rest: 1}, c.loadTraffic)
 	if s.Checks != nil {
 		c.checks = newFeed(spawn, schedule{what: "the installation checks", interval: time.Minute, rest: 10}, stateless(s.Checks))

@@ -105,6 +105,14 @@ func (f *feed[T]) expire() {
 	f.wake.Send()
 }
 
+// refresh is like expire, but does not wait for the rest. It is for a user's own action.
+func (f *feed[T]) refresh() {
+	f.mu.Lock()
+	f.took = 0
+	f.mu.Unlock()
+	f.expire()
+}
+
 // due returns the time of the next load. The caller holds mu.
 func (f *feed[T]) due() time.Time {
 	pause := f.interval

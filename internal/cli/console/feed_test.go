@@ -57,6 +57,10 @@ func TestASlowFeedDelaysOnePageAndThenRests(t *testing.T) {
 		if time.Sleep(time.Minute); f.want().value != 2 || f.want().stale {
 			t.Errorf("after the rest: %+v", f.want())
 		}
+		f.refresh()
+		if synctest.Wait(); loads.Load() != 3 {
+			t.Errorf("%d loads after a refresh, want 3", loads.Load())
+		}
 	})
 }
 

@@ -2,14 +2,19 @@ package console
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"aether.io/aether/internal/cli/console/diagram"
 )
 
-// drawnCalls limits a graph to what a person can read. The table below it has all calls.
-const drawnCalls = 30
+const (
+	// drawnCalls limits a graph to what a person can read. The table below it has all calls.
+	drawnCalls = 30
+	// The numbers of characters that fit the two lines of a box.
+	labelLength, detailLength = 16, 17
+)
 
 // graph is the drawing of some calls.
 type graph struct {
@@ -29,6 +34,7 @@ type graphNode struct {
 type graphEdge struct {
 	*call
 	diagram.Route
+	Detail string // the second line of the label
 }
 
 // drawGraph draws the calls with trouble and the busiest others. It returns nil if there are none.
@@ -53,6 +59,7 @@ func drawGraph(calls []*call, namespace, service string) *graph {
 	}
 	layout := diagram.Layers(len(parties), edges)
 	g := &graph{Size: layout.Size, Omitted: len(calls) - len(drawn)}
+	var names []string
 	for i, p := range parties {
 		n := graphNode{party: p, Position: layout.Nodes[i], Label: p.Name, Detail: string(p.Kind), Selected: p == party{serviceParty, service}}
 		if in, name, found := strings.Cut(p.Name, "/"); found && p.Kind != outsideParty {
@@ -60,13 +67,41 @@ func drawGraph(calls []*call, namespace, service string) *graph {
 				n.Detail = "in " + in
 			}
 		}
-		n.Label, n.Detail = shorten(n.Label, 16), shorten(n.Detail, 18)
-		g.Nodes = append(g.Nodes, n)
+		g.Nodes, names = append(g.Nodes, n), append(names, n.Label)
+	}
+	for i := range g.Nodes {
+		g.Nodes[i].Label, g.Nodes[i].Detail = distinguish(names[i], names), shorten(g.Nodes[i].Detail, detailLength)
 	}
 	for i, c := range drawn {
-		g.Edges = append(g.Edges, graphEdge{c, layout.Edges[i]})
+		ambiguous := slices.ContainsFunc(drawn, func(o *call) bool {
+			return o != c && (o.From == c.From && o.To == c.To || o.From == c.To && o.To == c.From)
+		})
+		e := graphEdge{call: c, Route: layout.Edges[i], Detail: c.Security().Text}
+		if arrow := map[bool]string{true: "→", false: "←"}[layout.Nodes[edges[i].From].X <= layout.Nodes[edges[i].To].X]; ambiguous {
+			e.Detail = fmt.Sprintf("%s :%d %s", arrow, c.Port, e.Detail)
+		}
+		e.Detail = shorten(cmp.Or(c.Trouble().Text, e.Detail), detailLength)
+		g.Edges = append(g.Edges, e)
 	}
 	return g
+}
+
+// distinguish shortens a name. If another would look the same, it starts at the word in which they differ.
+func distinguish(name string, all []string) string {
+	start := 0
+	for _, other := range all {
+		if other != name && shorten(other, labelLength) == shorten(name, labelLength) {
+			same := 0
+			for same < min(len(name), len(other)) && name[same] == other[same] {
+				same++
+			}
+			start = max(start, strings.LastIndexAny(name[:same], "-.")+1, same-labelLength/4)
+		}
+	}
+	if start == 0 {
+		return shorten(name, labelLength)
+	}
+	return shorten("…"+name[start:], labelLength)
 }
 
 // shorten removes the middle of a long name, because similar names often differ only at their end.

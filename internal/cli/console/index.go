@@ -43,7 +43,7 @@ func (c *Console) loadStatus(ctx context.Context, last *statusIndex) (*statusInd
 	for _, d := range s.Documents {
 		fmt.Fprintf(&h, "%s %d %s", printer.ObjectName(d), d.Generation, d.Status)
 	}
-	fmt.Fprint(&h, s.Problems)
+	fmt.Fprint(&h, s.Problems, s.Idle)
 	if index.hash = h.Sum64(); last != nil && last.hash == index.hash {
 		index = last.documentIndex
 	} else if index.parse(s); last != nil {
@@ -75,6 +75,7 @@ type objectIndex struct {
 	routes   []trace.RouteSpec
 	services []object.Key // sorted
 	findings []Problem
+	blocked  map[object.Key][]object.Key // see trace.Blocked
 
 	graph sync.Mutex // guards the routing graph of Translation, which computes results on demand
 }
@@ -86,6 +87,7 @@ func (c *Console) loadObjects(ctx context.Context, _ *objectIndex) (*objectIndex
 		return nil, err
 	}
 	x := &objectIndex{Objects: o, routes: trace.RouteSpecs(o.Translation), findings: newCatalog().problemsOf(o.Translation.Findings)}
+	x.blocked = trace.Blocked(o.Translation)
 	x.services = slices.DeleteFunc(slices.Collect(maps.Keys(o.Translation.Objects)), func(k object.Key) bool {
 		return k.Kind != object.Service || o.Translation.Stubs[k]
 	})

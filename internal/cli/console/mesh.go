@@ -16,10 +16,15 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/report"
 )
 
-// shownNamespaces limits the namespaces on the first page of the view. A search finds the others.
-const shownNamespaces = 12
+const (
+	// shownNamespaces limits the namespaces on the first page of the view. A search finds the others.
+	shownNamespaces = 12
+	// maxNeighbors limits the other namespaces whose pods a graph reads.
+	maxNeighbors = 3
+)
 
 // meshPage shows the graph of a namespace or a Service, or else lists them.
 type meshPage struct {
@@ -76,23 +81,38 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 	}
 	p.Title = "Mesh: " + cmp.Or(v.Service, v.Namespace)
 	traffic := c.readTraffic(ctx, p)
-	var pods []Workload
-	if c.source.Workloads != nil {
-		w := read(ctx, p, c.workloads.get(v.Namespace), "their membership and the Services of callers")
-		for _, text := range w.Warnings {
-			p.note(warning, "%s", sentence(text))
-		}
-		pods = w.Pods
-	}
+	pods := c.readPods(ctx, p, v.Namespace, service.Name)
 	var proxies []fleet.Proxy
 	if len(traffic.Denials) > 0 { // a denial names a Gateway by the account of its proxies
 		proxies = cmp.Or(c.status.read(ctx).value, &statusIndex{}).Proxies
 	}
-	calls := newCallSet(v.Namespace, pods, proxies).collect(traffic.Report, v.Service)
+	set := newCallSet(v.Namespace, pods, proxies)
+	calls := set.collect(traffic.Report, v.Service)
+	if others := mutualNamespaces(calls, v.Namespace); len(others) > 0 && c.source.Workloads != nil {
+		for _, namespace := range others[:min(len(others), maxNeighbors)] {
+			set.addPods(namespace, c.workloads.get(namespace).read(ctx).value.Pods) // without them, accounts have their own nodes
+		}
+		calls = set.collect(traffic.Report, v.Service)
+	}
 	v.Measured, v.Graph = traffic.isMeasured(), drawGraph(calls, v.Namespace, v.Service)
 	v.Calls, v.Pager = paginate(p, "mesh", calls)
 	v.describePods(pods, service.Name)
 	return v
+}
+
+// readPods returns the pods of a namespace. It reports the Services without endpoints, or only the given one.
+func (c *Console) readPods(ctx context.Context, p *page, namespace, service string) []Workload {
+	if c.source.Workloads == nil {
+		return nil
+	}
+	w := read(ctx, p, c.workloads.get(namespace), "their membership and the Services of callers")
+	if unready := slices.DeleteFunc(slices.Clone(w.Unready), func(name string) bool { return service != "" && name != service }); len(unready) > 0 {
+		p.note(warning, "Services without a ready endpoint: %s. The connections of meshed pods to them are refused, and are not shown.", report.Abbreviate(unready))
+	}
+	for _, text := range w.Warnings {
+		p.note(warning, "%s", sentence(text))
+	}
+	return w.Pods
 }
 
 // describePods sums up the pods of the namespace, or the meshed ones of a Service, and explains an empty graph.
@@ -116,7 +136,7 @@ func (v *meshPage) describePods(pods []Workload, service string) {
 	if len(pods) > 0 {
 		v.Pods = fmt.Sprintf("%s in the mesh, %s in strict mode", plural(meshed, "pod"), count(strict))
 	}
-	v.Empty = "No Gateway or meshed pod has called it in the last 10 s. Callers outside the mesh are not shown."
+	v.Empty = "No call of a Gateway or a meshed pod has been counted in the last 10 s. Callers outside the mesh are not shown."
 	switch {
 	case meshed > 0 || len(pods) == 0:
 	case service != "":

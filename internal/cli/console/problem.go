@@ -77,6 +77,10 @@ func (all catalog) problemOf(k object.Key, f printer.Fault) Problem {
 		p.Warning, p.Title, p.Fix = true, "a change is not in effect yet", "If this lasts, check the proxies and agents that the object concerns."
 		return p
 	}
+	if strings.HasPrefix(f.Part, "listener ") && f.Type == "Programmed" { // the codes for this type describe the Gateway's own condition
+		p.Title, p.Fix = "a listener is not served", "Remove the cause that the message names."
+		return p
+	}
 	if c, known := code.Of(all, code.Condition{Kind: kind, Type: f.Type, Reason: f.Reason}); known {
 		p.Warning = c.Severity != code.Error
 		return p.as(c)
@@ -139,7 +143,11 @@ func objectProblems(s *statusIndex, o *objectIndex) (list []Problem) {
 			list = append(list, p)
 		}
 	}
-	for _, p := range s.Problems {
+	others := s.Problems
+	if o == nil || o.Translation.Config.Unlisted[object.Gateway] != "" { // the analysis can tell mistakes from the objects of other controllers
+		others = slices.Concat(others, s.Idle)
+	}
+	for _, p := range others {
 		if p.Object == "" && p.File == "" || !found[identity{cmp.Or(p.Object, filepath.Base(p.File)), p.Path}] {
 			list = append(list, p)
 		}

@@ -25,7 +25,8 @@ const grpcRoute object.Kind = "GRPCRoute"
 type routePage struct {
 	Name     string
 	Route    *route // nil if it is not known
-	HasTap   bool   // its traffic consists of requests
+	Loading  bool
+	HasTap   bool // its traffic consists of requests
 	Problems []*problemGroup
 	Measured bool
 	Traffic  []top.RequestRow
@@ -53,6 +54,7 @@ func (c *Console) routeView(ctx context.Context, p *page) routePage {
 	v := routePage{Name: p.query.Get("name")}
 	p.Title, p.Section = cmp.Or(v.Name, "Route"), "routes"
 	all, s, o := c.readRoutes(ctx, p, "rules, policies and proxies")
+	v.Loading = p.Loading
 	k, _ := object.ParseKey(v.Name) // no route has the zero key
 	i := slices.IndexFunc(all, func(r *route) bool { return r.Key == k })
 	if i < 0 {

@@ -71,13 +71,9 @@ func listRoutes(s *statusIndex, o *objectIndex) []*route {
 			}
 		}
 	}
-	for _, p := range objectProblems(s, o) {
-		if k, _ := object.ParseKey(p.Object); isRoute(k.Kind) {
-			r := at(k)
-			if r.Problems = append(r.Problems, p); p.Badge().Tone.rank() > r.State.Tone.rank() {
-				r.State = p.Badge()
-			}
-		}
+	for k, problems := range problemsByRoute(s, o) {
+		r := at(k)
+		r.Problems, r.State = problems, group(problems, 0)[0].Badge()
 	}
 	for _, r := range byKey {
 		words := slices.Concat([]string{r.Key.String()}, r.Hostnames, r.Backends)
@@ -90,6 +86,28 @@ func listRoutes(s *statusIndex, o *objectIndex) []*route {
 		return cmp.Or(min(len(b.Problems), 1)*b.State.Tone.rank()-min(len(a.Problems), 1)*a.State.Tone.rank(),
 			cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind))
 	})
+}
+
+// problemsByRoute returns the problems of each route, and the errors of the policies that block it.
+func problemsByRoute(s *statusIndex, o *objectIndex) map[object.Key][]Problem {
+	routes, others := map[object.Key][]Problem{}, map[object.Key][]Problem{}
+	for _, p := range objectProblems(s, o) {
+		if k, _ := object.ParseKey(p.Object); isRoute(k.Kind) {
+			routes[k] = append(routes[k], p)
+		} else if !p.Warning {
+			others[k] = append(others[k], p)
+		}
+	}
+	if o != nil {
+		for k, policies := range o.blocked {
+			for _, policy := range policies {
+				if isRoute(k.Kind) && len(others[policy]) > 0 {
+					routes[k] = append(routes[k], others[policy]...)
+				}
+			}
+		}
+	}
+	return routes
 }
 
 type routesPage struct {

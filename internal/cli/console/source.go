@@ -35,6 +35,7 @@ type Source struct {
 type Status struct {
 	Documents []inspect.StatusDocument
 	Problems  []Problem // those that neither Documents nor Proxies show
+	Idle      []Problem // the objects without a status
 	Proxies   []fleet.Proxy
 	CA        rotation.Status
 }
@@ -69,6 +70,7 @@ type Objects struct {
 // Workloads holds the pods of a namespace.
 type Workloads struct {
 	Pods     []Workload
+	Unready  []string // the Services without a ready endpoint
 	Warnings []string // facts that could not be read
 }
 

@@ -36,7 +36,7 @@ func (c *Console) traceView(ctx context.Context, p *page) tracePage {
 	v := tracePage{URL: get("url"), Method: get("method"), Headers: get("headers"), Gateway: get("gateway"), From: get("from"), HasMesh: c.source.Workloads != nil}
 	c.status.want() // a change of status reloads the objects
 	if v.URL != "" && !p.isRefresh {
-		c.objects.expire() // no status shows a change of endpoints
+		c.objects.refresh() // no status shows a change of endpoints
 	}
 	o := c.readObjects(ctx, p, "the trace")
 	q, err := v.query(o)

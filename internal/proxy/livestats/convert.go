@@ -3,6 +3,7 @@ package livestats
 import (
 	"hash/fnv"
 	"math"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -163,6 +164,9 @@ func (t tags) security() inspect.Security {
 // requestFailed applies the access log's definition of a failure, and includes requests without a response.
 func (t tags) requestFailed() bool {
 	code, _ := strconv.Atoi(t[hcm.TagCode]) // 0 if there was no response
+	if flags := t[hcm.TagFlags]; code == http.StatusSwitchingProtocols && (flags == "UC" || flags == "DC") {
+		return false // a WebSocket ends when either side closes its connection
+	}
 	if code == 0 || code >= 500 || t[hcm.TagFlags] != "" {
 		return true
 	}

@@ -1,6 +1,7 @@
 package requesttap
 
 import (
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -72,7 +73,10 @@ func (e *entry) request() *inspect.Request {
 		authority, path = string(request.Field(requestAuthority)), string(request.Field(requestPath))
 	}
 	r.Method, r.Authority, r.Path = printable(e.fields[hcm.TapMethod], maxMethod), publicAuthority(authority), publicPath(path)
-	r.Endpoint, r.Reason = printable(e.fields[hcm.TapEndpoint], maxAuthority), reason(e.fields[hcm.TagFlags], e.fields[hcm.TapDetails])
+	r.Endpoint = printable(e.fields[hcm.TapEndpoint], maxAuthority)
+	if r.Failed || r.Status != http.StatusSwitchingProtocols {
+		r.Reason = reason(e.fields[hcm.TagFlags], e.fields[hcm.TapDetails])
+	}
 	if code, err := strconv.ParseInt(e.fields[hcm.TagGRPC], 10, 32); err == nil {
 		r.GRPCStatus = accesslogv3.GrpcStatusFilter_Status(code).String()
 	}

@@ -64,6 +64,8 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 		}
 	}
 	switch {
+	case len(sections) == 0 && parent.Kind == object.ListenerSet:
+		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "ListenerSet %s has no listener in effect; see its status", parent.Name)
 	case !selected:
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "%s %s has no listener that matches the parentRef's sectionName and port", parent.Kind, parent.Name)
 	case !allowed:

@@ -9,68 +9,17 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
 
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/hostname"
-	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/table"
 	"aether.io/aether/internal/routing/translate"
 )
-
-// RouteSpec holds the names in the spec of a route or an Ingress.
-type RouteSpec struct {
-	Key       object.Key
-	Hostnames []string
-	Backends  []key.Name // sorted
-}
-
-// RouteSpecs lists the valid routes and Ingresses of the input.
-func RouteSpecs(in *analyze.Translation) []RouteSpec {
-	t := newTracer(in, Installation{}, Request{})
-	var list []RouteSpec
-	for _, k := range t.keys {
-		spec := RouteSpec{Key: k}
-		if kind, isRoute := t.kinds.Find(k.Kind); isRoute {
-			spec.Hostnames = t.hostnames(k)
-			for _, ref := range kind.Backends(in.Objects[k]) {
-				spec.Backends = append(spec.Backends, key.Resolve(k.Namespace, ref.To.Namespace, ref.To.Name))
-			}
-		} else if k.Kind == object.Ingress {
-			spec = t.ingressSpec(k)
-		} else {
-			continue
-		}
-		slices.SortFunc(spec.Backends, key.Name.Compare)
-		spec.Backends = slices.Compact(spec.Backends)
-		list = append(list, spec)
-	}
-	return list
-}
-
-func (t *tracer) ingressSpec(k object.Key) RouteSpec {
-	o, spec := t.in.Objects[k].(*networkingv1.Ingress), RouteSpec{Key: k}
-	add := func(b *networkingv1.IngressBackend) {
-		if b != nil && b.Service != nil {
-			spec.Backends = append(spec.Backends, key.Name{Namespace: k.Namespace, Name: b.Service.Name})
-		}
-	}
-	add(o.Spec.DefaultBackend)
-	for _, p := range t.paths(k) {
-		add(&p.Backend)
-	}
-	for _, r := range o.Spec.Rules {
-		if name := expansion.HostName(r.Host); !slices.Contains(spec.Hostnames, name) {
-			spec.Hostnames = append(spec.Hostnames, name)
-		}
-	}
-	return spec
-}
 
 // RouteInfo describes a route or an Ingress as proxies serve it.
 type RouteInfo struct {
@@ -92,7 +41,7 @@ type RuleInfo struct {
 	Filters  []Filter
 	Policies []Policy
 	Outcomes []Outcome
-	Example  Input // a request for the first host of the Site; zero if the path is a regular expression, or in the mesh
+	Example  Input // a request for the first host of the Site; zero for a match with a regular expression, and in the mesh
 }
 
 // DescribeRoute returns the rules of a route or an Ingress that are in effect, with their policies and backends.
@@ -190,26 +139,32 @@ func (a *attempt) describeEntries(k object.Key, entries []table.Entry, origin st
 		rule := a.useRule(e, true)
 		a.addWeighted(rule)
 		info := RuleInfo{Rule: *a.Rule, Filters: a.Filters, Policies: a.Policies, Outcomes: a.Outcomes}
-		if origin != "" && e.Path.Kind != route.PathRegex {
+		if origin != "" {
 			info.Example = example(e.Route, origin)
 		}
-		list = append(list, info)
+		// An Ingress has variants of a path. Among those with the same effect, the last has the fewest conditions.
+		list = append(slices.DeleteFunc(list, func(o RuleInfo) bool {
+			return o.Path == info.Path && slices.Equal(o.Outcomes, info.Outcomes) && slices.Equal(o.Policies, info.Policies) && slices.Equal(o.Filters, info.Filters)
+		}), info)
 	}
 	return list
 }
 
-// example returns a request that meets the exact conditions of a match.
+// example returns a request that meets the conditions of a match, or the zero value if one is a regular expression.
 func example(r route.Route, origin string) Input {
 	in, query := Input{URL: origin + cmp.Or(r.Path.Value, "/"), Method: r.Method}, url.Values{}
+	isRegex := r.Path.Kind == route.PathRegex
 	for _, h := range r.Headers {
-		if !h.Regex && !h.Invert && token.MatchString(h.Name) {
-			in.Headers = append(in.Headers, h.Name+": "+h.Value)
+		if !h.Invert && token.MatchString(h.Name) { // the others are conditions that Aether has added
+			in.Headers, isRegex = append(in.Headers, h.Name+": "+h.Value), isRegex || h.Regex
 		}
 	}
 	for _, q := range r.Query {
-		if !q.Regex {
-			query.Set(q.Name, q.Value)
-		}
+		query.Set(q.Name, q.Value)
+		isRegex = isRegex || q.Regex
+	}
+	if isRegex {
+		return Input{}
 	}
 	if len(query) > 0 {
 		in.URL += "?" + query.Encode()
@@ -229,6 +184,8 @@ func (a *attempt) addWeighted(rule selectedRule) {
 	switch {
 	case rule.Redirect != nil:
 		a.addOutcome(Outcome{Status: uint32(rule.Redirect.Status), Message: "a redirect"}, 1)
+	case rule.Direct != nil && rule.Origin.Kind == object.Ingress:
+		a.addOutcome(Outcome{Status: uint32(rule.Direct.Status), Message: a.ingressResponse(rule, uint32(rule.Direct.Status))}, 1)
 	case rule.Direct != nil:
 		a.addOutcome(Outcome{Status: uint32(rule.Direct.Status), Message: "a fixed response"}, 1)
 	case total == 0:

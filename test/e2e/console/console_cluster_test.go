@@ -31,7 +31,9 @@ const (
 	hostileFile  = "<iframe>'&.yaml"
 	hostileName  = "<script>alert(1)</script>"
 	hostileRoute = "{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: '" + hostileName + "'}, spec: {}}"
-	hostilePath  = "/cart/<img/src=x/onerror=alert(1)>"
+	brokenPolicy = "{apiVersion: config.aether.io/v1, kind: AuthPolicy, metadata: {name: staff}, " +
+		"spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: web}], basic: {secretRef: {name: absent}}}}"
+	hostilePath = "/cart/<img/src=x/onerror=alert(1)>"
 )
 
 // start runs a standalone instance with the given files.
@@ -97,7 +99,7 @@ func TestConsole(t *testing.T) {
 	w.Click(`a[href="mesh?namespace=default"]`)
 	w.Shows("Gateway default/web default/shop:80 plaintext", "% failed")
 	w.Audit()
-	w.Visit("mesh?service=default/"+url.QueryEscape("<iframe>"), "default/<iframe>", "No Gateway or meshed pod has called it")
+	w.Visit("mesh?service=default/"+url.QueryEscape("<iframe>"), "default/<iframe>", "No call of a Gateway or a meshed pod")
 	w.Audit()
 
 	requests(t, w)
@@ -107,6 +109,10 @@ func TestConsole(t *testing.T) {
 	must.NoError(t, os.Remove(filepath.Join(in.Dir, hostileFile)))
 	must.Get(in.Write("shop.yaml", strings.Replace(shop, `<img src=x onerror=alert(1)>\u202Egnp`, "shop", 1)))(t)
 	w.Shows("No route matches the search")
+	w.Visit("", "No problems Health") // the Gateway of another controller is no problem
+	must.Get(in.Write("policy.yaml", brokenPolicy))(t)
+	w.Visit("routes?show=problems", "blog Ingress in default Error", "shop HTTPRoute in default Error")
+	must.NoError(t, os.Remove(filepath.Join(in.Dir, "policy.yaml")))
 	w.Visit("", "No problems Health")
 	must.NoError(t, in.Stop())
 	w.Shows("Cannot read the controller's status", "no instance is running", "Controllers Down", "No problems in the parts that were read")

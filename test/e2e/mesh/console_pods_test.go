@@ -143,6 +143,8 @@ func TestPodsConsole(t *testing.T) {
 		}
 	}
 
+	r.Apply("{apiVersion: v1, kind: Service, metadata: {name: idle}, spec: {selector: {app: idle}, ports: [{port: 80}]}}")
+
 	// A user who may view only this namespace learns which permissions are missing.
 	config := must.Get(clientcmd.LoadFromFile(r.Cluster.Kubeconfig()))(t)
 	config.AuthInfos[config.Contexts[config.CurrentContext].AuthInfo].Impersonate = "viewer"
@@ -150,7 +152,7 @@ func TestPodsConsole(t *testing.T) {
 	must.NoError(t, clientcmd.WriteToFile(*config, kubeconfig))
 	w.URL, _ = console.Start(t, exec.Command(filepath.Join(r.Programs, "aetherctl"), "console", "--kubeconfig", kubeconfig))
 	w.Visit("", "you need permission to list pods in namespace aether-system", "No problems in the parts that were read")
-	w.Visit("mesh?namespace=shop", "4 pods in the mesh", "Cannot read live traffic", "Traffic is not being measured")
+	w.Visit("mesh?namespace=shop", "4 pods in the mesh", "Cannot read live traffic", "Traffic is not being measured", "Services without a ready endpoint: idle.")
 }
 
 // saveScreenshot waits until the page has enough data to look like one in use.

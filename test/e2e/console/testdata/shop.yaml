@@ -80,3 +80,13 @@ spec:
   - host: blog.example.com
     http:
       paths: [{path: /posts, pathType: Prefix, backend: {service: {name: shop, port: {number: 80}}}}]
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata: {name: other}
+spec: {controllerName: example.com/other}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: other}
+spec: {gatewayClassName: other, listeners: [{name: http, protocol: HTTP, port: 80}]}
