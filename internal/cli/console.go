@@ -72,7 +72,7 @@ func (o *consoleOptions) run(ctx context.Context, out, stderr io.Writer) error {
 		return fmt.Errorf("%w; choose another port with --port", err)
 	}
 	fmt.Fprintln(out, c.URL(l.Addr()))
-	fmt.Fprintf(stderr, "The console shows %s. Press Ctrl-C to stop it.\n", source.location())
+	fmt.Fprintf(stderr, "%s. Press Ctrl-C to stop the console.\n", source.location())
 	if !o.noBrowser {
 		if err := openBrowser(context.WithoutCancel(ctx), c.LaunchURL(l.Addr())); err != nil {
 			fmt.Fprintf(stderr, "Open the address in a browser; starting one failed: %v\n", err)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -19,6 +18,7 @@ import (
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/trace"
@@ -52,9 +52,10 @@ func (s *consoleSource) functions() console.Source {
 
 func (s *consoleSource) location() string {
 	if s.instance.cluster != nil {
-		return s.instance.cluster.Location()
+		_, current, _ := s.at.client() // the instance has used the same kubeconfig
+		return "Cluster " + cmp.Or(current, "of this pod") + ", release in " + s.instance.cluster.Namespace()
 	}
-	return "the standalone instance for " + filepath.Base(s.instance.settings.Dir)
+	return "Standalone, " + s.instance.settings.Dir
 }
 
 // current returns the instance with its present settings, because a standalone instance may have restarted.
@@ -185,7 +186,9 @@ func (s *consoleSource) workloads(ctx context.Context, namespace string) (consol
 	for _, w := range list {
 		pod := console.Workload{Name: w.Name, ServiceAccount: w.ServiceAccount, Meshed: w.Meshed, MTLS: w.MTLS, Reason: w.Reason, Message: w.Message}
 		for _, port := range w.Ports {
-			pod.Services = append(pod.Services, port.Service)
+			if pod.Services = append(pod.Services, port.Service); port.Reason == string(mesh.HTTPForRoute) && !slices.Contains(out.Routed, port.Service) {
+				out.Routed = append(out.Routed, port.Service)
+			}
 		}
 		out.Pods = append(out.Pods, pod)
 	}

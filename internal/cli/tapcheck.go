@@ -68,7 +68,7 @@ func (i *instance) checkTappedService(ctx context.Context, f tap.Filter) (notes 
 		services, _ := i.cluster.Services(ctx, namespace) // the permission is optional
 		for n := range services {
 			if names = append(names, namespace+"/"+services[n].Name); names[n] == f.Service {
-				return i.tcpPorts(ctx, &services[n]), nil
+				return i.portNotes(ctx, &services[n]), nil
 			}
 		}
 	}
@@ -92,8 +92,8 @@ func (i *instance) checkTappedService(ctx context.Context, f tap.Filter) (notes 
 	return nil, nil
 }
 
-// tcpPorts describes the ports of a Service that the mesh carries as TCP.
-func (i *instance) tcpPorts(ctx context.Context, s *corev1.Service) (notes []string) {
+// portNotes describes the ports of a Service that the mesh carries as TCP, or sends to a route.
+func (i *instance) portNotes(ctx context.Context, s *corev1.Service) (notes []string) {
 	v, _, err := readMeshView(ctx, i.cluster, s.Namespace)
 	if err != nil || v.settings == nil || !v.settings.MeshEnabled {
 		return nil
@@ -104,6 +104,8 @@ func (i *instance) tcpPorts(ctx context.Context, s *corev1.Service) (notes []str
 		if port := &s.Spec.Ports[n]; mesh.IsTCP(port) {
 			if p := v.describePort(s, port); p.CarriedAs == "TCP" {
 				notes = append(notes, fmt.Sprintf("the mesh carries port %d as TCP, so calls from pods have no requests to show: %s", p.Port, p.Message))
+			} else if p.Reason == string(mesh.HTTPForRoute) {
+				notes = append(notes, fmt.Sprintf("a route is attached to port %d; to see the requests that it sends to other Services, tap the route", p.Port))
 			}
 		}
 	}

@@ -29,12 +29,13 @@ func write(t *testing.T, a *bundle.Archive, limit int) canary.Archive {
 
 func TestMessagesAreMasked(t *testing.T) {
 	const object = `{"metadata": {"name": "production"}, "spec": {"hostnames": ["shop.example.com"], "set": [
-		{"value": "production"}, {"value": "staging"}, {"value": "s3cret/+value"}, {"value": 12345678},
+		{"value": "production"}, {"value": "staging"}, {"value": "s3cret/+value"}, {"value": 12345678}, {"value": "2026-01-02T03:04:05Z"},
 		{"value": "https://shop.example.com"}, {"value": "proxy_set_header X-Key k3y-in-snippet;"}]}}`
 	encoded := base64.RawStdEncoding.EncodeToString([]byte("s3cret/+value"))
 	for message, want := range map[string]string{
 		"uses s3cret/+value, s3cret%2F%2Bvalue and " + encoded:             "uses [masked], [masked] and [masked]",
 		"proxy_set_header cannot use k3y-in-snippet or 12345678":           "proxy_set_header cannot use [masked] or [masked]",
+		"started at 2026-01-02T03:04:05.678Z":                              "",
 		"staging is not staging-gateway":                                   "[masked] is not staging-gateway",
 		`"production" serves shop.example.com`:                             "",
 		"the pod's node rejects 'abc', \"d\\\"ef\" and `ghi`":              "the pod's node rejects '[masked]', \"[masked]\" and `[masked]`",

@@ -30,6 +30,8 @@ type literals struct {
 var (
 	// ordinaryWord matches words of prose, nginx directives and variables, and header names.
 	ordinaryWord = regexp.MustCompile(`^[A-Za-z][a-z_]{0,19}(-[A-Z][a-z]*)*$`)
+	// timestamp matches times, whose parts would otherwise be masked in every log line.
+	timestamp = regexp.MustCompile(`\b\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?\b`)
 	// nameLike matches values that may also be a part of an unrelated name.
 	nameLike = regexp.MustCompile(`^([A-Za-z][a-z-]{0,14}|\d{1,12}|[a-z0-9-]+(\.[a-z0-9-]+)+)$`)
 )
@@ -44,7 +46,7 @@ func (l *literals) add(value string) {
 	if len(value) <= maxLiteral {
 		l.values[value] = true
 	}
-	for word := range strings.FieldsFuncSeq(value, isSeparator) {
+	for word := range strings.FieldsFuncSeq(timestamp.ReplaceAllString(value, " "), isSeparator) {
 		if len(word) >= minLiteral && len(word) <= maxLiteral && !ordinaryWord.MatchString(word) {
 			l.words[word] = true
 		}

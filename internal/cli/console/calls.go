@@ -228,13 +228,8 @@ func (s callSet) addDenial(calls []*call, d top.DenialRow) []*call {
 	}
 	if d.Audited {
 		own.Audited += d.PerSecond
-		return calls
-	}
-	if own.Denied += d.PerSecond; own.HTTP != nil && d.Host == "" { // the caller's Envoy takes the 403 of an AccessPolicy for a success
-		row := *own.HTTP
-		row.Failures = min(row.Failures+d.Count, row.Requests)
-		row.SuccessRate = 1 - float64(row.Failures)/float64(row.Requests)
-		own.HTTP = &row
+	} else {
+		own.Denied += d.PerSecond
 	}
 	return calls
 }

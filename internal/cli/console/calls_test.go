@@ -23,13 +23,13 @@ func TestCallsJoinAccountsWithServices(t *testing.T) {
 	r := top.Report{
 		Services: []top.RequestRow{
 			{Flow: inspect.Flow{Gateway: "edge/public", Service: "shop/web", Port: 80}},
-			{Flow: inspect.Flow{Client: "shop/default", Service: "shop/web", Port: 80}, Requests: 80, SuccessRate: 1},
+			{Flow: inspect.Flow{Client: "shop/default", Service: "shop/web", Port: 80}},
 			{Flow: inspect.Flow{Client: "shop/web", Host: "api.example.com", Port: 80}},
 			{Flow: inspect.Flow{Client: "shopping/a", Service: "shopping/b", Port: 80}},
 		},
 		TCP: []top.ConnectionRow{{Flow: inspect.Flow{Client: "shop/web", Service: "shop/db", Port: 5432, TCP: true}}},
 		Denials: []top.DenialRow{
-			{Flow: inspect.Flow{Client: "shop/default", Peer: "shop/web", Port: 8080}, Count: 20, PerSecond: 2},
+			{Flow: inspect.Flow{Client: "shop/default", Peer: "shop/web", Port: 8080}, PerSecond: 2},
 			{Flow: inspect.Flow{Client: "shop/web", Host: "api.example.com", Port: 443}, PerSecond: 1, Audited: true},
 			{Flow: inspect.Flow{Client: "aether-system/proxy", Peer: "shop/web", Port: 8080}, PerSecond: 3, Audited: true},
 		},
@@ -51,9 +51,6 @@ func TestCallsJoinAccountsWithServices(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("service %q (-want +got):\n%s", service, diff)
 		}
-	}
-	if got := newCallSet("shop", pods, proxies).collect(r, "")[0].HTTP.SuccessRate; got != 0.75 || r.Services[1].SuccessRate != 1 {
-		t.Errorf("the success rate of a call with denials is %v, want 0.75 and an unchanged report", got)
 	}
 }
 

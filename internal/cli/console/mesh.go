@@ -75,7 +75,7 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 		return v
 	}
 	service, isService := key.ParseName(v.Service)
-	if v.Namespace = cmp.Or(service.Namespace, v.Namespace); v.Service != "" && !isService || len(validation.IsDNS1123Label(v.Namespace)) > 0 {
+	if v.Namespace = cmp.Or(service.Namespace, v.Namespace); v.Service != "" && !isService || !isNamespace(v.Namespace) {
 		v.Error, p.status = fmt.Sprintf("%q is not the name of a namespace, or of a Service as NAMESPACE/NAME.", cmp.Or(v.Service, v.Namespace)), http.StatusBadRequest
 		return v
 	}
@@ -100,6 +100,8 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 	return v
 }
 
+func isNamespace(name string) bool { return len(validation.IsDNS1123Label(name)) == 0 }
+
 // readPods returns the pods of a namespace. It reports the Services without endpoints, or only the given one.
 func (c *Console) readPods(ctx context.Context, p *page, namespace, service string) []Workload {
 	if c.source.Workloads == nil {
@@ -109,10 +111,17 @@ func (c *Console) readPods(ctx context.Context, p *page, namespace, service stri
 	if unready := slices.DeleteFunc(slices.Clone(w.Unready), func(name string) bool { return service != "" && name != service }); len(unready) > 0 {
 		p.note(warning, "Services without a ready endpoint: %s. The connections of meshed pods to them are refused, and are not shown.", report.Abbreviate(unready))
 	}
+	w.noteRoute(p, service)
 	for _, text := range w.Warnings {
 		p.note(warning, "%s", sentence(text))
 	}
 	return w.Pods
+}
+
+func (w Workloads) noteRoute(p *page, service string) {
+	if slices.Contains(w.Routed, service) {
+		p.note(neutral, "A route is attached to this Service. The requests that it sends to other Services count for those, and for the route.")
+	}
 }
 
 // describePods sums up the pods of the namespace, or the meshed ones of a Service, and explains an empty graph.
@@ -136,7 +145,8 @@ func (v *meshPage) describePods(pods []Workload, service string) {
 	if len(pods) > 0 {
 		v.Pods = fmt.Sprintf("%s in the mesh, %s in strict mode", plural(meshed, "pod"), count(strict))
 	}
-	v.Empty = "No call of a Gateway or a meshed pod has been counted in the last 10 s. Callers outside the mesh are not shown."
+	v.Empty = "No call of a Gateway or a meshed pod has been counted in the last 10 s. Callers outside the mesh are not shown, and " +
+		"requests that a proxy answers itself, such as for a missing backend, appear only for their route."
 	switch {
 	case meshed > 0 || len(pods) == 0:
 	case service != "":

@@ -100,6 +100,9 @@ func (c *Console) requestsView(ctx context.Context, p *page) requestsPage {
 		v.Error = err.Error()
 		return v
 	}
+	if v.IsService && c.source.Workloads != nil && isNamespace(k.Namespace) {
+		c.workloads.get(k.Namespace).want().value.noteRoute(p, k.Name)
+	}
 	f := c.taps.get(filter)
 	r := f.read(ctx)
 	if log := explain(p, f, r, "new requests"); log != nil {

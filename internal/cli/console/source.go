@@ -70,6 +70,7 @@ type Objects struct {
 // Workloads holds the pods of a namespace.
 type Workloads struct {
 	Pods     []Workload
+	Routed   []string // the Services of meshed pods to which a route is attached
 	Unready  []string // the Services without a ready endpoint
 	Warnings []string // facts that could not be read
 }

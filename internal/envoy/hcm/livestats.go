@@ -32,10 +32,11 @@ const (
 	TagPeer    = "peer" // TCP only: the SPIFFE ID of the destination
 	TagHost    = "host" // with TagPort, a destination outside the cluster
 
-	TagCode  = "code"
-	TagGRPC  = "grpc" // set only for gRPC requests
-	TagFlags = "flags"
-	TagEvent = "event" // TCP only: the access log type
+	TagCode   = "code"
+	TagGRPC   = "grpc" // set only for gRPC requests
+	TagFlags  = "flags"
+	TagAccess = "access" // the first letter of Denied for the 403 of an AccessPolicy; any backend can set it, so it is cut
+	TagEvent  = "event"  // TCP only: the access log type
 
 	TagTLS   = "tls"   // set if the upstream handshake completed
 	TagMesh  = "mesh"  // set if TLS to the endpoint is the mesh's mutual TLS
@@ -94,7 +95,9 @@ func routeTags() []*statsv3.Config_Tag {
 
 // result returns the tags that describe the outcome of a request.
 func (l liveTags) result() []*statsv3.Config_Tag {
-	return append([]*statsv3.Config_Tag{tag(TagCode, "%RESPONSE_CODE%"), tag(TagGRPC, "%GRPC_STATUS_NUMBER%"), tag(TagFlags, "%RESPONSE_FLAGS%")}, l.security()...)
+	return append([]*statsv3.Config_Tag{
+		tag(TagCode, "%RESPONSE_CODE%"), tag(TagGRPC, "%GRPC_STATUS_NUMBER%"), tag(TagFlags, "%RESPONSE_FLAGS%"), tag(TagAccess, "%RESP("+accessHeader+"):1%"),
+	}, l.security()...)
 }
 
 // liveLogger returns a logger in the scope that all listeners share, so that the limits apply per process.

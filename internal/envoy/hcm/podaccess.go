@@ -66,6 +66,9 @@ const (
 	// accessFilter enforces AccessPolicies. The scope of a pod without a policy disables it.
 	accessFilter = "aether.access"
 
+	// accessHeader tells the caller's Envoy that a 403 is a denial.
+	accessHeader = "x-aether-access"
+
 	// The dynamic metadata in which the RBAC filter reports its decisions.
 	rbacMetadata           = "envoy.filters.http.rbac"
 	rbacResult, rbacRule   = "enforced_engine_result", "enforced_effective_policy_id"
@@ -104,9 +107,10 @@ func (p Pod) denialReply() *hcmv3.ResponseMapper {
 		celFormat(choose(byNoRule, "'allows'", "'forbids'")) + " " + p.caller().identity + " to call port " + p.caller().port + " of this " +
 		celFormat(choose(decidedBy(NoRule), "'pod'", "'pod with this request'"))
 	denial := all(status(accesslogv3.ComparisonFilter_EQ, 403, "aether.local_reply.denied"), headerMatches(":path", ".+"))
-	return &hcmv3.ResponseMapper{Filter: denial, BodyFormatOverride: &corev3.SubstitutionFormatString{
-		Format: &corev3.SubstitutionFormatString_TextFormatSource{TextFormatSource: wire.Text(text)},
-	}}
+	return &hcmv3.ResponseMapper{
+		Filter: denial, HeadersToAdd: []*corev3.HeaderValueOption{set(accessHeader, Denied, overwrite).GetAppend()},
+		BodyFormatOverride: &corev3.SubstitutionFormatString{Format: &corev3.SubstitutionFormatString_TextFormatSource{TextFormatSource: wire.Text(text)}},
+	}
 }
 
 // addAccess adds the decisions of the AccessPolicies to the access log of the inbound side, and counts denials.

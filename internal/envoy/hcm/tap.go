@@ -40,7 +40,7 @@ const (
 // TapFields returns the fields of TapLog in their order. A controller and a proxy may differ in version, so new
 // fields must be appended.
 func TapFields() []string {
-	return []string{TapChain, TapSecret, TagRoute, TagCluster, TagCode, TagGRPC, TagFlags, TagTLS, TagMesh, TagPlain, TapMethod, TapEndpoint, TapDetails, TapTarget}
+	return []string{TapChain, TapSecret, TagRoute, TagCluster, TagCode, TagGRPC, TagFlags, TagTLS, TagMesh, TagPlain, TapMethod, TapEndpoint, TapDetails, TapTarget, TagAccess}
 }
 
 // tapLogger returns the logger of TapLog. Like those of callLogger, its settings must not name the caller.

@@ -89,6 +89,8 @@ filter_chains:
                 value_format: '%GRPC_STATUS_NUMBER%'
               - name: flags
                 value_format: '%RESPONSE_FLAGS%'
+              - name: access
+                value_format: '%RESP(x-aether-access):1%'
               - name: tls
                 value_format: '%UPSTREAM_TLS_VERSION%'
               - name: mesh
@@ -168,6 +170,7 @@ filter_chains:
                 %UPSTREAM_REMOTE_ADDRESS%
                 %RESPONSE_CODE_DETAILS%
                 %FILTER_STATE(aether.target:PLAIN)%
+                %RESP(x-aether-access):1%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -568,6 +571,8 @@ filter_chains:
                 value_format: '%GRPC_STATUS_NUMBER%'
               - name: flags
                 value_format: '%RESPONSE_FLAGS%'
+              - name: access
+                value_format: '%RESP(x-aether-access):1%'
               - name: tls
                 value_format: '%UPSTREAM_TLS_VERSION%'
               - name: mesh
@@ -647,6 +652,7 @@ filter_chains:
                 %UPSTREAM_REMOTE_ADDRESS%
                 %RESPONSE_CODE_DETAILS%
                 %FILTER_STATE(aether.target:PLAIN)%
+                %RESP(x-aether-access):1%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -1055,6 +1061,8 @@ filter_chains:
                 value_format: '%GRPC_STATUS_NUMBER%'
               - name: flags
                 value_format: '%RESPONSE_FLAGS%'
+              - name: access
+                value_format: '%RESP(x-aether-access):1%'
               - name: tls
                 value_format: '%UPSTREAM_TLS_VERSION%'
               - name: mesh
@@ -1134,6 +1142,7 @@ filter_chains:
                 %UPSTREAM_REMOTE_ADDRESS%
                 %RESPONSE_CODE_DETAILS%
                 %FILTER_STATE(aether.target:PLAIN)%
+                %RESP(x-aether-access):1%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -1539,6 +1548,8 @@ filter_chains:
                 value_format: '%GRPC_STATUS_NUMBER%'
               - name: flags
                 value_format: '%RESPONSE_FLAGS%'
+              - name: access
+                value_format: '%RESP(x-aether-access):1%'
               - name: tls
                 value_format: '%UPSTREAM_TLS_VERSION%'
               - name: mesh
@@ -1618,6 +1629,7 @@ filter_chains:
                 %UPSTREAM_REMOTE_ADDRESS%
                 %RESPONSE_CODE_DETAILS%
                 %FILTER_STATE(aether.target:PLAIN)%
+                %RESP(x-aether-access):1%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds

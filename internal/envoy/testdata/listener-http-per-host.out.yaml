@@ -82,6 +82,8 @@ filter_chains:
                 value_format: '%GRPC_STATUS_NUMBER%'
               - name: flags
                 value_format: '%RESPONSE_FLAGS%'
+              - name: access
+                value_format: '%RESP(x-aether-access):1%'
               - name: tls
                 value_format: '%UPSTREAM_TLS_VERSION%'
               - name: mesh
@@ -161,6 +163,7 @@ filter_chains:
                 %UPSTREAM_REMOTE_ADDRESS%
                 %RESPONSE_CODE_DETAILS%
                 %FILTER_STATE(aether.target:PLAIN)%
+                %RESP(x-aether-access):1%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds

@@ -68,9 +68,12 @@ func Request(values map[string]string) inspect.Series {
 	t := tags(values)
 	s := inspect.Series{Flow: t.flow(), Security: t.security()}
 	unrouted := s.Route == "" && s.Service == "" && s.Host == "" // Aether's own 404 has no response flag
-	s.Failed = unrouted || t[hcm.TagRoute] == hcm.Denied || t.requestFailed()
+	s.Failed = unrouted || t[hcm.TagRoute] == hcm.Denied || IsDenied(values) || t.requestFailed()
 	return s
 }
+
+// IsDenied reports whether an AccessPolicy has denied a request, given the values of its tags by name.
+func IsDenied(values map[string]string) bool { return values[hcm.TagAccess] == hcm.Denied[:1] }
 
 func series(name string, m *dto.Metric) (inspect.Series, tags) {
 	t, id := parseTags(name, m)

@@ -74,7 +74,9 @@ func (e *entry) request() *inspect.Request {
 	}
 	r.Method, r.Authority, r.Path = printable(e.fields[hcm.TapMethod], maxMethod), publicAuthority(authority), publicPath(path)
 	r.Endpoint = printable(e.fields[hcm.TapEndpoint], maxAuthority)
-	if r.Failed || r.Status != http.StatusSwitchingProtocols {
+	if livestats.IsDenied(e.fields) {
+		r.Reason = "denied by an AccessPolicy"
+	} else if r.Failed || r.Status != http.StatusSwitchingProtocols {
 		r.Reason = reason(e.fields[hcm.TagFlags], e.fields[hcm.TapDetails])
 	}
 	if code, err := strconv.ParseInt(e.fields[hcm.TagGRPC], 10, 32); err == nil {

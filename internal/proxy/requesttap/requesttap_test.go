@@ -57,7 +57,11 @@ func (e *fakeEnvoy) hub() *Hub {
 
 // message returns n requests of a route, whose paths count from 0.
 func message(route, status string, n int) []byte {
-	values, lines := map[string]string{hcm.TagRoute: route + "/0/0", hcm.TagCode: status}, hcm.TapFields()
+	return messageWith(map[string]string{hcm.TagRoute: route + "/0/0", hcm.TagCode: status}, n)
+}
+
+func messageWith(values map[string]string, n int) []byte {
+	lines := hcm.TapFields()
 	for i, name := range lines {
 		lines[i] = values[name]
 	}
@@ -151,6 +155,17 @@ func TestEnvoyStreamsOnlyWhileATapIsRead(t *testing.T) {
 		after(inspect.TapExpiry+2*checkInterval, "", "after the expiry")
 		reports("the tap expired")
 	})
+}
+
+func TestAClosedWebSocketIsNoFailure(t *testing.T) {
+	h, all := new(fakeEnvoy).hub(), query("")
+	next(t, h, all)
+	for _, status := range []string{"101", "200"} {
+		h.Record(messageWith(map[string]string{hcm.TagRoute: "shop/cart/0/0", hcm.TagCode: status, hcm.TagFlags: "UC"}, 1))
+	}
+	if got := next(t, h, all).Requests; len(got) != 2 || got[0].Failed || got[0].Reason != "" || !got[1].Failed || got[1].Reason == "" {
+		t.Errorf("got %+v, want only the second to fail", got)
+	}
 }
 
 func TestBadQueriesAreRejected(t *testing.T) {

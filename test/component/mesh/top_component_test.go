@@ -186,6 +186,7 @@ func TestTopReportsTheDenialsOfAccessPolicies(t *testing.T) {
 		slices.Sort(got)
 		return wait.Expect(slices.Equal(got, want), "got %q, want %q", got, want)
 	})
+	wait.Equal(t, "the denied requests, but not the application's 403, are failures", 2, func() uint64 { return since(t, baseline, source).Total.Failures })
 }
 
 // replay is a source that returns an earlier reading first.

@@ -97,7 +97,7 @@ func measure(b *testing.B, command func(string) *exec.Cmd) {
 				start = time.Now()
 				w.Open(url + "mesh")
 				record("services-page-ms", start)
-				search("search-services-ms", "bench-9/s99", "2 Services")
+				search("search-services-ms", "bench-9/s99", "2 found")
 				start = time.Now()
 				w.Visit(url+"trace?url=http://h7.example.com:8080", "HTTPRoute/bench-7/r7")
 				record("trace-page-ms", start)

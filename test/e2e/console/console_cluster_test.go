@@ -126,6 +126,9 @@ func routes(w *console.Window) {
 	w.Press(strings.Repeat(chromium.Tab, 4) + chromium.Enter) // the link that skips, the logo, Overview and Routes
 	w.Shows("blog Ingress in default Serving blog.example.com shop", "db TCPRoute in default Serving", "hostile HTTPRoute in default Error", "100%", " ms")
 	w.Audit()
+	w.Resize(390, 800, 1)
+	w.Audit()
+	w.Resize(1280, 800, 1)
 	w.Press("/shop.example default/shop")
 	w.Shows("routes?q=shop.example+default%2Fshop", "1 of ")
 	w.Press(chromium.Tab + chromium.Tab + chromium.Enter)

@@ -149,7 +149,6 @@ func TestPodsInspectionWithDocumentedPermissions(t *testing.T) {
 
 func TestPodsBundle(t *testing.T) {
 	r := pods.New(t)
-	r.Backend("shop")
 	r.Gateway("web", "shop.example.com", "shop")
 	r.Address("web")
 	r.Kubectl("annotate", "gateway/web", "example.com/key=CanaryAnnotation")
@@ -176,6 +175,9 @@ func TestPodsBundle(t *testing.T) {
 	a.Has(t, proxy+"health.json", "Ready")
 	a.Has(t, proxy+"aether-proxy.log", `"level":"INFO"`)
 	a.Has(t, proxy+"envoy.log")
+	if log := a[controller+"aether-controller.log"]; strings.Contains(log, `"time":"[masked]`) {
+		t.Errorf("the log has lost its times:\n%.1000s", log)
+	}
 }
 
 // checkResults runs "aetherctl check" and returns its exit code and its checks by name.

@@ -128,7 +128,8 @@ func TestPodsConsole(t *testing.T) {
 			"4 pods in the mesh", "Gateway shop/edge shop/storefront:80 mTLS", "shop/storefront shop/cart:80 mTLS", "% failed", "shop/cart shop/orders:90 mTLS – TCP: 1 open",
 			"shop/cart Outside api.outside.test:80", "shop/reports shop/orders:80 mTLS", "/s denied",
 		}},
-		{"", "mesh?service=shop/orders", []string{"1 pod in the mesh, 1 in strict mode", "shop/cart shop/orders:80"}},
+		{"", "mesh?service=shop/orders", []string{"1 pod in the mesh, 1 in strict mode", "shop/cart shop/orders:80", "A route is attached to this Service"}},
+		{"", "requests?of=HTTPRoute/shop/orders&status=failed", []string{"403 POST orders/export Denied by an AccessPolicy shop/reports"}},
 		{"requests", "requests?of=Service/shop/cart", []string{"503 POST cart/items/", "shop/storefront", "Gateway shop/edge"}},
 	}
 	for _, v := range views {
