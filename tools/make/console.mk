@@ -27,5 +27,9 @@ screenshots-on-cluster: console-tools
 	$(CLUSTER_TEST) -run '^TestPodsConsole$$' $(TESTFLAGS) ./test/e2e/mesh -args -screenshots='$(CURDIR)/docs/images/console'
 
 .PHONY: bench-console
-bench-console: build envoy console-tools ## time the console with 10,000 routes and 1,000 Services, in standalone mode and on the test cluster (after cluster-up)
+bench-console: ## time the console with 10,000 routes and 1,000 Services, in standalone mode and on a cluster (needs root; removes a running test cluster)
+	@$(call on-new-cluster,bench-console-on-cluster MESH=0)
+
+.PHONY: bench-console-on-cluster
+bench-console-on-cluster: console-tools
 	$(CLUSTER_TEST) -run '^$$' -bench Console -benchtime 1x $(TESTFLAGS) ./test/e2e/console

@@ -82,10 +82,13 @@ func (f *feed[T]) want() reading[T] {
 }
 
 // read is like want, but waits briefly if the value is stale.
-func (f *feed[T]) read(ctx context.Context) reading[T] {
+func (f *feed[T]) read(ctx context.Context) reading[T] { return f.await(ctx, firstWait) }
+
+// await waits for a stale value to be replaced, until limit after the first reader has asked for it.
+func (f *feed[T]) await(ctx context.Context, limit time.Duration) reading[T] {
 	f.want()
 	f.mu.Lock()
-	loaded, wait := f.loaded, time.Until(f.awaited.Add(firstWait))
+	loaded, wait := f.loaded, time.Until(f.awaited.Add(limit))
 	f.mu.Unlock()
 	if wait > 0 {
 		select {

@@ -7,12 +7,16 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/trace"
 )
+
+// statusLead is the longest time for which the analysis lets the status load alone.
+const statusLead = 3 * time.Second
 
 // statusIndex is a Status, prepared for the views.
 type statusIndex struct {
@@ -55,12 +59,17 @@ func (c *Console) loadStatus(ctx context.Context, last *statusIndex) (*statusInd
 
 func (x *documentIndex) parse(s Status) {
 	x.parts = make(map[object.Key][]printer.ConditionGroup, len(s.Documents))
-	codes := newCatalog()
+	codes, parsed := newCatalog(), map[string][]printer.ConditionGroup{} // routes that were applied together have the same status
 	for _, d := range s.Documents {
 		k := object.Key{Kind: object.Kind(d.Kind), Namespace: d.Namespace, Name: d.Name}
-		parts, err := printer.Parts(d)
-		if err != nil {
-			x.faults = append(x.faults, Problem{Object: k.String(), Message: "cannot parse the status: " + err.Error(), Fix: "Use the aetherctl of the installed version."})
+		parts, known := parsed[string(d.Status)]
+		if !known {
+			var err error
+			if parts, err = printer.Parts(d); err != nil {
+				x.faults = append(x.faults, Problem{Title: "a status cannot be parsed", Object: k.String(), Message: err.Error(), Fix: "Use the aetherctl of the installed version."})
+				continue
+			}
+			parsed[string(d.Status)] = parts
 		}
 		x.parts[k] = parts
 		for _, f := range printer.Faults(parts) {
@@ -81,7 +90,7 @@ type objectIndex struct {
 }
 
 func (c *Console) loadObjects(ctx context.Context, _ *objectIndex) (*objectIndex, error) {
-	c.status.read(ctx) // the status is enough for a first page, so it gets the processors first
+	c.status.await(ctx, statusLead) // the status is enough for a first page, so it gets the processors first
 	o, err := c.source.Objects(ctx)
 	if err != nil {
 		return nil, err

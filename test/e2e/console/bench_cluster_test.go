@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"aether.io/aether/test/framework/console"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
@@ -53,13 +55,16 @@ func BenchmarkConsole(b *testing.B) {
 	})
 	b.Run("cluster", func(b *testing.B) {
 		r := pods.New(b)
+		var creation errgroup.Group // the objects stay, because removing the cluster is much faster than deleting them
 		for n := range benchNamespaces {
-			in := r.NewNamespaceNamed(fmt.Sprint("bench-", n))
-			if n == 0 {
-				in.Apply(benchGateway)
-			}
-			must.Get(r.Cluster.Kubectl(b.Context(), benchManifests(n), "create", "--validate=false", "--filename=-"))(b)
+			manifests := fmt.Sprintf("apiVersion: v1\nkind: Namespace\nmetadata: {name: bench-%d}\n", n) + benchManifests(n)
+			creation.Go(func() error {
+				_, err := r.Cluster.Kubectl(b.Context(), manifests, "create", "--validate=false", "--filename=-")
+				return err
+			})
 		}
+		must.NoError(b, creation.Wait())
+		must.Get(r.Cluster.Kubectl(b.Context(), benchGateway, "create", "--filename=-"))(b)
 		wait.Until(b, "the last status to be written", func() bool {
 			return strings.Count(r.Kubectl("get", "httproutes", "--all-namespaces", "--output=jsonpath={.items[*].status.parents[0].controllerName}"), "aether") >= benchRoutes
 		}, wait.Timeout(10*time.Minute), wait.Pause(20*time.Second))

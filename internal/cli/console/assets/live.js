@@ -3,7 +3,7 @@
 import { patch } from "./patch.js";
 
 /** The delay between refreshes while the server still reads data, in milliseconds. */
-const loadingDelay = 400;
+const loadingDelay = 250;
 
 /**
  * @param {string} id
