@@ -95,8 +95,8 @@ func (c *collector) report(ctx context.Context, name string, get func(warnings i
 		if err != nil {
 			return err
 		}
-		for line := range strings.Lines(warnings.String()) {
-			c.archive.Omit(name, strings.TrimSpace(strings.TrimPrefix(line, "aetherctl: ")))
+		for _, line := range warningLines(warnings.String()) {
+			c.archive.Omit(name, line)
 		}
 		return c.archive.AddReport(name, v)
 	})

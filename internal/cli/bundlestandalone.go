@@ -61,7 +61,7 @@ func (c *collector) startStandalone(ctx context.Context) error {
 		return nil
 	}
 	c.start(ctx, "objects", func(string) error { return c.manifests(ctx, dir) })
-	a := &analysis{c: analyze.Config{Standalone: true, Complete: true, PortOffset: uint32(i.settings.PortOffset), ReleaseNamespace: standalone.ReleaseNamespace}}
+	a := i.standaloneAnalysis()
 	c.analyze(ctx, a, func(r *loader.Reader, _ io.Writer) ([]analyze.Document, error) { return a.files(ctx, r, []string{dir}) })
 	return nil
 }

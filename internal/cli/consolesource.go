@@ -137,8 +137,7 @@ func (s *consoleSource) objects(ctx context.Context) (console.Objects, error) {
 	a := &analysis{at: s.at, c: analyze.Config{ReleaseNamespace: cmp.Or(s.at.release, remote.DefaultNamespace)}}
 	var files []string
 	if i := s.current(); i.cluster == nil {
-		files = []string{i.settings.Dir}
-		a.c.Standalone, a.c.Complete, a.c.PortOffset, a.c.Assumed.Disabled = true, true, uint32(i.settings.PortOffset), true
+		a, files = i.standaloneAnalysis(), []string{i.settings.Dir}
 	}
 	var warnings strings.Builder
 	translation, err := a.translate(ctx, files, nil, &warnings)

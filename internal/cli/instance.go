@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/statedir"
+	"aether.io/aether/internal/routing/analyze"
 )
 
 // target holds the flags that select a running Aether and the output format.
@@ -161,6 +162,14 @@ func running(s standalone.Settings) bool {
 	}
 	line, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(s.Supervisor), "cmdline"))
 	return err == nil && bytes.Contains(line, []byte("\x00standalone\x00"))
+}
+
+// standaloneAnalysis returns the options with which an analysis agrees with a standalone instance.
+func (i *instance) standaloneAnalysis() *analysis {
+	return &analysis{c: analyze.Config{
+		Standalone: true, Complete: true, PortOffset: uint32(i.settings.PortOffset), ReleaseNamespace: standalone.ReleaseNamespace,
+		Assumed: analyze.Assumption{Disabled: true},
+	}}
 }
 
 // explain turns a failure to reach the controller into an error that states the likely cause.

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
@@ -77,16 +78,11 @@ func percent(share float64) string {
 	return strings.TrimSuffix(strconv.FormatFloat(100*share, 'f', 1, 64), ".0") + "%"
 }
 
+// latency is like the figure of "aetherctl top", with a space before the unit.
 func latency(ms float64) string {
-	switch {
-	case ms < 1:
-		return fmt.Sprintf("%.2f ms", ms)
-	case ms < 10:
-		return fmt.Sprintf("%.1f ms", ms)
-	case ms < 1000:
-		return fmt.Sprintf("%.0f ms", ms)
-	}
-	return fmt.Sprintf("%.1f s", ms/1000)
+	text := top.Milliseconds(ms)
+	number := strings.TrimRight(text, "ms")
+	return number + " " + text[len(number):]
 }
 
 // count formats a number that is not negative with thousands separators.

@@ -77,8 +77,10 @@ func drawGraph(calls []*call, namespace, service string) *graph {
 			return o != c && (o.From == c.From && o.To == c.To || o.From == c.To && o.To == c.From)
 		})
 		e := graphEdge{call: c, Route: layout.Edges[i], Detail: c.Security().Text}
-		if arrow := map[bool]string{true: "→", false: "←"}[layout.Nodes[edges[i].From].X <= layout.Nodes[edges[i].To].X]; ambiguous {
-			e.Detail = fmt.Sprintf("%s :%d %s", arrow, c.Port, e.Detail)
+		if ambiguous && layout.Nodes[edges[i].From].X > layout.Nodes[edges[i].To].X {
+			e.Detail = fmt.Sprintf("← :%d %s", c.Port, e.Detail)
+		} else if ambiguous {
+			e.Detail = fmt.Sprintf("→ :%d %s", c.Port, e.Detail)
 		}
 		e.Detail = shorten(cmp.Or(c.Trouble().Text, e.Detail), detailLength)
 		g.Edges = append(g.Edges, e)
