@@ -31,8 +31,7 @@ type Problem struct {
 	Fix     string
 }
 
-// Badge returns the severity.
-func (p Problem) Badge() badge {
+func (p Problem) severity() badge {
 	if p.Warning {
 		return badge{warning, "Warning"}
 	}
@@ -161,6 +160,9 @@ type problemGroup struct {
 	Shown   []Problem // at most the limit of group
 	Total   int
 }
+
+// Badge returns the severity.
+func (g *problemGroup) Badge() badge { return g.severity() }
 
 // Omitted returns the number of problems that are not shown.
 func (g *problemGroup) Omitted() int { return g.Total - len(g.Shown) }

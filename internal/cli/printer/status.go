@@ -200,7 +200,11 @@ func Problems(d inspect.StatusDocument) []string {
 	if err != nil {
 		return []string{"cannot parse the status: " + err.Error()}
 	}
-	return each(Faults(parts), Fault.String)
+	var lines []string
+	for _, f := range Faults(parts) {
+		lines = append(lines, f.String())
+	}
+	return lines
 }
 
 // Fault is an unhealthy condition.

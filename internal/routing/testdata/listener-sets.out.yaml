@@ -41,7 +41,7 @@ statuses:
         - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace blue"
         - "ResolvedRefs=False BackendNotFound: Service blue/app does not exist"
       "1 to ListenerSet not-allowed":
-        - "Accepted=False NoMatchingParent: ListenerSet blue/not-allowed has no listener that matches the parentRef's sectionName and port"
+        - "Accepted=False NoMatchingParent: ListenerSet blue/not-allowed has no listener in effect; see its status"
         - "ResolvedRefs=False BackendNotFound: Service blue/app does not exist"
   HTTPRoute/red-too/isolated:
     live:

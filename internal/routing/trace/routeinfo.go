@@ -183,11 +183,11 @@ func (a *attempt) addWeighted(rule selectedRule) {
 	}
 	switch {
 	case rule.Redirect != nil:
-		a.addOutcome(Outcome{Status: uint32(rule.Redirect.Status), Message: "a redirect"}, 1)
+		a.addOutcome(Outcome{Status: rule.Redirect.Status, Message: "a redirect"}, 1)
 	case rule.Direct != nil && rule.Origin.Kind == object.Ingress:
-		a.addOutcome(Outcome{Status: uint32(rule.Direct.Status), Message: a.ingressResponse(rule, uint32(rule.Direct.Status))}, 1)
+		a.addOutcome(Outcome{Status: rule.Direct.Status, Message: a.ingressResponse(rule, rule.Direct.Status)}, 1)
 	case rule.Direct != nil:
-		a.addOutcome(Outcome{Status: uint32(rule.Direct.Status), Message: "a fixed response"}, 1)
+		a.addOutcome(Outcome{Status: rule.Direct.Status, Message: "a fixed response"}, 1)
 	case total == 0:
 		a.addOutcome(a.failed(rule), 1)
 	}

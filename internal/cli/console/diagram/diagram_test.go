@@ -24,10 +24,10 @@ func TestNoBoxHidesAnotherOrLeavesTheDrawing(t *testing.T) {
 		}
 		var all []area
 		for _, p := range l.Nodes {
-			all = append(all, area{p, Size{NodeWidth, NodeHeight}})
+			all = append(all, area{p, Size{nodeWidth, nodeHeight}})
 		}
 		for _, e := range l.Edges {
-			all = append(all, area{e.Label, Size{LabelWidth, LabelHeight}})
+			all = append(all, area{e.Label, Size{labelWidth, labelHeight}})
 		}
 		for i, a := range all {
 			if a.X < 0 || a.X+a.Width > l.Width || a.Y < a.Height/2 || a.Y+a.Height/2 > l.Height {

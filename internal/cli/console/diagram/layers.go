@@ -10,8 +10,8 @@ import (
 
 // The sizes of the boxes and of the space between them.
 const (
-	NodeWidth, NodeHeight   = 156.0, 52.0
-	LabelWidth, LabelHeight = 112.0, 38.0
+	nodeWidth, nodeHeight   = 156.0, 52.0
+	labelWidth, labelHeight = 112.0, 38.0
 
 	columnGap, rowGap, margin = 34.0, 16.0, 8.0
 	arrowLength               = 10.0 // a line is straight below its arrowhead
@@ -61,14 +61,14 @@ func Layers(nodes int, edges []Edge) Layout {
 	}
 	boxes := make([]*box, nodes)
 	for n := range boxes {
-		boxes[n] = add(2*rank[n], NodeHeight)
+		boxes[n] = add(2*rank[n], nodeHeight)
 	}
 	chains := make([][]*box, len(edges)) // each from left to right; the second box is the label
 	for i, e := range edges {
 		if rank[e.From] > rank[e.To] {
 			e.From, e.To = e.To, e.From
 		}
-		chain := []*box{boxes[e.From], add(2*rank[e.From]+1, LabelHeight)}
+		chain := []*box{boxes[e.From], add(2*rank[e.From]+1, labelHeight)}
 		for column := 2*rank[e.From] + 2; column < 2*rank[e.To]; column++ {
 			chain = append(chain, add(column, 0))
 		}
@@ -91,7 +91,7 @@ func Layers(nodes int, edges []Edge) Layout {
 }
 
 func columnX(column int) float64 {
-	return margin + float64(column/2)*(NodeWidth+LabelWidth+2*columnGap) + float64(column%2)*(NodeWidth+columnGap)
+	return margin + float64(column/2)*(nodeWidth+labelWidth+2*columnGap) + float64(column%2)*(nodeWidth+columnGap)
 }
 
 // rankNodes returns the length of the longest path to each node, without the edges that close a cycle.
@@ -198,15 +198,15 @@ func stack(column []*box) {
 func path(chain []*box, backward bool) string {
 	first, label := chain[0], chain[1]
 	if len(chain) == 2 { // the node calls itself
-		x := first.X + NodeWidth
+		x := first.X + nodeWidth
 		return fmt.Sprintf("M%.0f %.0fL%.0f %.0fv12L%.0f %.0f", x, first.Y-12, label.X, label.Y-6, x, first.Y+12)
 	}
 	// Edges in the two directions must not share an end.
 	offset := 0.0
 	if backward {
-		offset = NodeHeight / 4
+		offset = nodeHeight / 4
 	}
-	points := []Position{{first.X + NodeWidth, first.Y + offset}}
+	points := []Position{{first.X + nodeWidth, first.Y + offset}}
 	for n := 1; n < len(chain)-1; n++ {
 		points = append(points, chain[n].Position, Position{chain[n+1].X - columnGap, chain[n].Y})
 	}
