@@ -130,6 +130,7 @@ type Listener struct {
 	mutual bool
 	addr   string
 	server *grpc.Server
+	socket net.Listener
 }
 
 func newListener(c *Controller, impl discoveryv1.DiscoveryServer, mutual bool) *Listener {
@@ -149,7 +150,7 @@ func (l *Listener) Up() {
 	if err != nil {
 		l.c.t.Fatal(err)
 	}
-	l.addr = lis.Addr().String()
+	l.socket, l.addr = lis, lis.Addr().String()
 	l.server = grpc.NewServer(grpc.Creds(credentials.NewTLS(l.config())), grpc.MaxRecvMsgSize(1<<20),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 10 * time.Second}))
 	discoveryv1.RegisterDiscoveryServer(l.server, l.impl)
@@ -158,7 +159,10 @@ func (l *Listener) Up() {
 }
 
 // Down closes the listener and all of its connections.
-func (l *Listener) Down() { l.server.Stop() }
+func (l *Listener) Down() {
+	l.server.Stop()
+	_ = l.socket.Close() // Stop misses it if Serve has not started yet
+}
 
 func (l *Listener) config() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
