@@ -40,7 +40,8 @@ type Console struct {
 	workloads  feeds[string, Workloads]
 	taps       feeds[tap.Filter, *requestLog]
 
-	routes routeList
+	routes     routeList
+	statusHash uint64 // the hash of the last Status that was read; only the status feed uses it
 }
 
 // New returns a Console with a new token.

@@ -3,7 +3,7 @@ package console
 import (
 	"context"
 	"fmt"
-	"hash/maphash"
+	"hash/fnv"
 	"maps"
 	"slices"
 	"sync"
@@ -26,8 +26,6 @@ type statusIndex struct {
 
 // documentIndex holds the parsed status documents. It is immutable.
 type documentIndex struct {
-	seed   maphash.Seed
-	hash   uint64
 	parts  map[object.Key][]printer.ConditionGroup
 	faults []Problem
 }
@@ -38,27 +36,31 @@ func (c *Console) loadStatus(ctx context.Context, last *statusIndex) (*statusInd
 	if err != nil {
 		return nil, err
 	}
-	index := &documentIndex{seed: maphash.MakeSeed()}
-	if last != nil {
-		index.seed = last.seed
-	}
-	var h maphash.Hash
-	h.SetSeed(index.seed)
-	for _, d := range s.Documents {
-		fmt.Fprintf(&h, "%s %d %s", printer.ObjectName(d), d.Generation, d.Status)
-	}
-	fmt.Fprint(&h, s.Problems, s.Idle)
-	if index.hash = h.Sum64(); last != nil && last.hash == index.hash {
-		index = last.documentIndex
-	} else if index.parse(s); last != nil {
+	next, hash := &statusIndex{Status: s}, s.hash()
+	changed := c.statusHash != 0 && c.statusHash != hash
+	if c.statusHash = hash; changed {
 		c.objects.expire()
 	}
-	s.Documents = nil
-	return &statusIndex{s, index}, nil
+	if next.Documents = nil; last != nil && !changed {
+		next.documentIndex = last.documentIndex
+	} else {
+		next.documentIndex = parseDocuments(s)
+	}
+	return next, nil
 }
 
-func (x *documentIndex) parse(s Status) {
-	x.parts = make(map[object.Key][]printer.ConditionGroup, len(s.Documents))
+// hash covers the parts that depend on objects.
+func (s Status) hash() uint64 {
+	h := fnv.New64a()
+	for _, d := range s.Documents {
+		fmt.Fprintf(h, "%s %d %s", printer.ObjectName(d), d.Generation, d.Status)
+	}
+	fmt.Fprint(h, s.Problems, s.Idle)
+	return h.Sum64()
+}
+
+func parseDocuments(s Status) *documentIndex {
+	x := &documentIndex{parts: make(map[object.Key][]printer.ConditionGroup, len(s.Documents))}
 	codes, parsed := newCatalog(), map[string][]printer.ConditionGroup{} // routes that were applied together have the same status
 	for _, d := range s.Documents {
 		k := object.Key{Kind: object.Kind(d.Kind), Namespace: d.Namespace, Name: d.Name}
@@ -76,6 +78,7 @@ func (x *documentIndex) parse(s Status) {
 			x.faults = append(x.faults, codes.problemOf(k, f))
 		}
 	}
+	return x
 }
 
 // objectIndex is the result of an analysis, prepared for the views.
