@@ -26,7 +26,7 @@ type bundleOptions struct {
 }
 
 func bundleCommand(env Environment) *cobra.Command {
-	o := bundleOptions{target: target{env: env, forBundle: true}, timeout: duration(time.Minute)}
+	o := bundleOptions{target: target{env: env, qps: -1, forBundle: true}, timeout: duration(time.Minute)} // parallelQueries limits the load
 	cmd := &cobra.Command{
 		Use:   "bundle",
 		Short: "Write an archive for a bug report, without keys, tokens or passwords",

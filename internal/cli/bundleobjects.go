@@ -32,8 +32,8 @@ func readBundled(item json.RawMessage) (o bundledObject) {
 	return o
 }
 
-// objects collects the objects that configure Aether. Of the kinds that every cluster has, it collects only
-// the objects that they use.
+// objects collects the objects that configure Aether. It includes Services, EndpointSlices and Namespaces only if
+// Aether or those objects use them.
 func (c *collector) objects(byKind map[object.Kind][]json.RawMessage) error {
 	used := map[object.Key]bool{}
 	for kind, items := range byKind {

@@ -24,8 +24,8 @@ import (
 	"aether.io/aether/internal/source/manifest"
 )
 
-// startStandalone collects the parts of a standalone instance. Of the state directory, it reads only the
-// settings, the PIDs, the statuses and three logs.
+// startStandalone collects the parts of a standalone instance. It reads only the settings, the PIDs, the statuses
+// and three logs from the state directory.
 func (c *collector) startStandalone(ctx context.Context) error {
 	i := c.instance
 	dir := cmp.Or(i.settings.Dir, i.manifests)

@@ -35,7 +35,7 @@ func (t *target) remoteConfig() (remote.Config, error) {
 		return remote.Config{}, err
 	}
 	if t.forBundle {
-		config.QPS, config.WarningHandler = -1, rest.NoWarnings{} // parallelQueries limits the load
+		config.WarningHandler = rest.NoWarnings{}
 	}
 	return remote.Config{Client: config, Namespace: t.release, Context: current, WithoutCredentials: t.forBundle}, nil
 }

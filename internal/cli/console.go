@@ -63,7 +63,7 @@ func (o *consoleOptions) run(ctx context.Context, out, stderr io.Writer) error {
 	}
 	source := &consoleSource{instance: i, at: o.at, fleet: topFleet{instance: i}}
 	defer source.fleet.monitor.Close()
-	c, err := console.New(source.functions()) //nolint:contextcheck // closing a tap has its own time limit
+	c, err := console.New(source.functions())
 	if err != nil {
 		return err
 	}

@@ -38,10 +38,7 @@ func (s *consoleSource) functions() console.Source {
 		Location: s.location(), Status: s.status, Components: s.components, Objects: s.objects, Traffic: s.traffic,
 		Tap: func(filter tap.Filter) console.Tap {
 			f := s.instance.tap(filter)
-			return console.Tap{
-				Poll:  func(ctx context.Context) (tap.Batch, error) { return f.poll(ctx) },
-				Close: func() { f.close(); f = s.instance.tap(filter) },
-			}
+			return console.Tap{Poll: f.poll, Close: f.close}
 		},
 	}
 	if s.instance.cluster != nil {

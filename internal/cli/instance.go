@@ -27,9 +27,9 @@ type target struct {
 	state, dir                   string
 	kubeconfig, context, release string
 	output                       string
-	qps                          float32 // limit on API requests per second; 0 selects that of client-go
+	qps                          float32 // limit on API requests per second; 0 selects that of client-go, and -1 none
 
-	forBundle bool // requests to a cluster are not rate-limited, and read no Secrets or ConfigMaps
+	forBundle bool // requests to a cluster print no warnings, and read no Secrets or ConfigMaps
 }
 
 func (t *target) flags(cmd *cobra.Command) {

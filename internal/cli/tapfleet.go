@@ -33,5 +33,8 @@ func (f *tapFleet) poll(ctx context.Context) (tap.Batch, error) {
 	return batch, f.instance.explainProxy(err)
 }
 
-// close ends the tap. It takes at most a second.
-func (f *tapFleet) close() { f.reader.Close() }
+// close ends the tap. It takes at most a second. The next poll starts the tap again.
+func (f *tapFleet) close() {
+	f.reader.Close()
+	f.started = false
+}

@@ -10,6 +10,7 @@ import (
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/proxy/livestats"
 )
 
 // party is a caller or a destination.
@@ -123,8 +124,8 @@ type callSet struct {
 func newCallSet(namespace string, pods []Workload, proxies []fleet.Proxy) callSet {
 	s := callSet{namespace: namespace, services: map[string][]string{}, proxies: map[string]bool{}}
 	for _, p := range proxies {
-		if _, path, found := strings.Cut(p.Identity, "/ns/"); found && roleOf(p) == Proxy {
-			s.proxies[strings.Replace(path, "/sa/", "/", 1)] = true
+		if account := livestats.ServiceAccount(p.Identity); account != "" && roleOf(p) == Proxy {
+			s.proxies[account] = true
 		}
 	}
 	s.addPods(namespace, pods)

@@ -193,7 +193,7 @@ func (v *meshPage) listPlaces(p *page, o *objectIndex, traffic *trafficHistory) 
 		add(r.Service, func(at *place) { at.Connections += int(r.Open) })
 	}
 	for _, r := range traffic.Denials {
-		if name := cmp.Or(r.Service, r.Peer, r.Client); name != "" && !r.Audited {
+		if name := cmp.Or(r.Peer, r.Client); name != "" && !r.Audited {
 			in(name).Denied += r.PerSecond
 		}
 	}

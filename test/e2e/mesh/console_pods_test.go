@@ -79,7 +79,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: viewer}]
 `
 
-// repeat sends a request at an interval until the test ends. Of the responses, about the share failing has the status 503.
+// repeat sends a request at an interval until the test ends. failing is the probability that a request asks for a 503.
 func repeat(t *testing.T, q request, interval time.Duration, failing float64) {
 	var sender sync.WaitGroup
 	t.Cleanup(sender.Wait)
