@@ -4,18 +4,43 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 
+	"github.com/ti-mo/conntrack"
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"aether.io/aether/internal/mesh/netns"
 )
 
 // establishedTimeout is the kernel's default for idle connections, in seconds.
 const establishedTimeout = 5 * 24 * 60 * 60
 
+// withTracking calls f in the namespace, with a connection to its connection tracking.
+func (c *conn) withTracking(f func(*conntrack.Conn) error) error {
+	return c.namespace.Do(func() error {
+		tracking, err := conntrack.Dial(nil)
+		if err != nil {
+			return err
+		}
+		return errors.Join(f(tracking), tracking.Close())
+	})
+}
+
 // trackAccepted adds the connections that the application has accepted to connection tracking, which would
-// otherwise notice an idle one only at its next packet. It acts on the network namespace of the calling thread.
-func trackAccepted(family uint8) error {
+// otherwise notice an idle one only at its next packet.
+func (c *conn) trackAccepted() error {
+	return c.withTracking(func(tracking *conntrack.Conn) error {
+		err := trackFamily(tracking, unix.AF_INET)
+		if err == nil && netns.KernelHasIPv6() {
+			err = trackFamily(tracking, unix.AF_INET6)
+		}
+		return err
+	})
+}
+
+func trackFamily(tracking *conntrack.Conn, family uint8) error {
 	sockets, err := netlink.SocketDiagTCP(family)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		return fmt.Errorf("list the open connections: %w", err)
@@ -30,24 +55,51 @@ func trackAccepted(family uint8) error {
 		if s.State != netlink.TCP_ESTABLISHED || !listening[s.ID.SourcePort] || s.ID.Destination.IsLoopback() {
 			continue
 		}
-		flow := acceptedFlow(s.ID)
-		if err := netlink.ConntrackCreate(netlink.ConntrackTable, netlink.InetFamily(flow.FamilyType), flow); err != nil && !errors.Is(err, unix.EEXIST) {
+		if err := tracking.Create(acceptedFlow(s.ID)); err != nil && !errors.Is(err, unix.EEXIST) {
 			return fmt.Errorf("track an open connection: %w", err)
 		}
 	}
 	return nil
 }
 
-func acceptedFlow(id netlink.SocketID) *netlink.ConntrackFlow {
-	family, local, remote := uint8(unix.AF_INET6), id.Source, id.Destination
-	if local.To4() != nil { // also on an IPv6 socket
-		family, local, remote = unix.AF_INET, local.To4(), remote.To4()
+func acceptedFlow(id netlink.SocketID) conntrack.Flow {
+	address := func(ip net.IP) netip.Addr {
+		a, _ := netip.AddrFromSlice(ip) // the kernel's addresses are valid
+		return a.Unmap()                // an IPv6 socket also accepts IPv4
 	}
-	tuple := func(from net.IP, fromPort uint16, to net.IP, toPort uint16) netlink.IPTuple {
-		return netlink.IPTuple{Protocol: unix.IPPROTO_TCP, SrcIP: from, SrcPort: fromPort, DstIP: to, DstPort: toPort}
-	}
-	return &netlink.ConntrackFlow{
-		FamilyType: family, TimeOut: establishedTimeout, ProtoInfo: &netlink.ProtoInfoTCP{State: nl.TCP_CONNTRACK_ESTABLISHED},
-		Forward: tuple(remote, id.DestinationPort, local, id.SourcePort), Reverse: tuple(local, id.SourcePort, remote, id.DestinationPort),
-	}
+	flow := conntrack.NewFlow(unix.IPPROTO_TCP, 0, address(id.Destination), address(id.Source), id.DestinationPort, id.SourcePort, establishedTimeout, 0)
+	flow.ProtoInfo.TCP = &conntrack.ProtoInfoTCP{State: nl.TCP_CONNTRACK_ESTABLISHED}
+	return flow
+}
+
+// releaseFlows deletes the entries that can make the kernel change the source port of a new connection. It reports
+// whether it found neither such an entry nor an open connection with a changed port.
+func (c *conn) releaseFlows() (released bool, err error) {
+	released = true
+	err = c.withTracking(func(tracking *conntrack.Conn) error {
+		flows, err := tracking.Dump(nil)
+		if err != nil {
+			return err
+		}
+		for _, f := range flows {
+			isEnvoys := f.TupleOrig.Zone == returnMark
+			if !isEnvoys && !hasChangedPort(f) {
+				continue
+			}
+			if released = false; !isEnvoys && f.ProtoInfo.TCP.State < nl.TCP_CONNTRACK_TIME_WAIT {
+				continue
+			}
+			if err := tracking.Delete(conntrack.Flow{TupleOrig: f.TupleOrig, TupleReply: f.TupleReply}); err != nil && !errors.Is(err, unix.ENOENT) {
+				return err
+			}
+		}
+		return nil
+	})
+	return released, err
+}
+
+// hasChangedPort reports whether only the source port of a TCP connection is translated. The pod's own masquerading
+// also changes the address.
+func hasChangedPort(f conntrack.Flow) bool {
+	return f.ProtoInfo.TCP != nil && f.Status.SrcNAT() && f.TupleOrig.IP.SourceAddress == f.TupleReply.IP.DestinationAddress
 }

@@ -19,6 +19,7 @@ func (*conn) writeReturnTable() (bool, error)      { return false, errors.ErrUns
 func (*conn) addReturnRoutes(bool) error           { return errors.ErrUnsupported }
 func (*conn) prepare() error                       { return errors.ErrUnsupported }
 func (*conn) undisturbed() (bool, error)           { return false, errors.ErrUnsupported }
+func (*conn) releaseFlows() (bool, error)          { return false, errors.ErrUnsupported }
 func (*conn) delete() error                        { return errors.ErrUnsupported }
 func (*conn) close() error                         { return nil }
 func (*conn) reservePorts() error                  { return errors.ErrUnsupported }

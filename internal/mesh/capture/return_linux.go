@@ -10,7 +10,6 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
-	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -81,13 +80,7 @@ func (c *conn) addReturnRoutes(ipv6 bool) error {
 
 // prepare enables port reuse and tracks the open connections. It runs once, and a failure does not stop the pod.
 func (c *conn) prepare() error {
-	return errors.Join(c.enablePortReuse(), c.namespace.Do(func() error {
-		err := trackAccepted(unix.AF_INET)
-		if err == nil && netns.KernelHasIPv6() {
-			err = trackAccepted(unix.AF_INET6)
-		}
-		return err
-	}))
+	return errors.Join(c.enablePortReuse(), c.trackAccepted())
 }
 
 // enablePortReuse lets new connections use the ports of those in TIME_WAIT. Linux does that by default only

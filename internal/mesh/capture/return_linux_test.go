@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // asEnvoy returns a client that connects from a caller's address, as Envoy does.
@@ -114,6 +116,42 @@ func TestEnvoyMayChooseThePortOfAPlaintextConnection(t *testing.T) {
 	old := p.client().withOption(unix.SO_MARK, mesh.SocketMark).expect(t, p.port(80), "app")
 	must.NoError(t, p.restart(t).Apply(Rules{IPv6: true}))
 	expectAlive(t, old)
+}
+
+func TestDeletionWaitsForPlaintextConnectionsWithAChangedPort(t *testing.T) {
+	p, caller := newPod(t), newPod(t)
+	own6, caller6 := p.addIPv6(t, "fd00::61"), caller.addIPv6(t, "fd00::62")
+	connect := func(c client, port uint16) (open []net.Conn) {
+		t.Helper()
+		for from, to := range map[netip.Addr]netip.Addr{caller.IP: p.IP, caller6: own6} {
+			c.dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, port))
+			open = append(open, c.expect(t, netip.AddrPortFrom(to, 80), "app"))
+		}
+		return open
+	}
+	closeAll := func(conns []net.Conn) {
+		for _, conn := range conns {
+			must.NoError(t, errors.Join(conn.(*net.TCPConn).SetLinger(0), conn.Close()))
+		}
+	}
+	released := func() bool { return must.Get(p.table.ReleaseFlows())(t) }
+	must.NoError(t, p.table.Apply(Rules{IPv6: true}))
+	envoy := p.asEnvoy(caller.IP, deadline)
+	envoys := slices.Concat(connect(envoy, 40000), connect(envoy, 40001))
+	changed, unchanged := connect(caller.client(), 40000), connect(caller.client(), 40002)
+	closeAll(envoys)
+	for range 3 {
+		if released() {
+			t.Fatal("the table is released while connections with a changed port are open")
+		}
+	}
+	expectAlive(t, changed...)
+
+	afterRelease := connect(caller.client(), 40001) // Envoy's closed connections no longer clash
+	closeAll(changed)
+	wait.Until(t, "the table to be released", released)
+	must.NoError(t, p.table.Delete())
+	expectAlive(t, slices.Concat(unchanged, afterRelease)...)
 }
 
 // VPN clients and firewalls in a pod make changes like these.

@@ -162,8 +162,19 @@ func (t *Table) read() (have state, err error) {
 	return have, err
 }
 
+// ReleaseFlows prepares for Delete once Envoy has no connections, and reports whether that is safe now. A plaintext
+// connection whose source port clashed with one of Envoy's is translated, and needs the table until it closes.
+// ReleaseFlows deletes Envoy's entries in connection tracking, so that no further port clashes.
+func (t *Table) ReleaseFlows() (released bool, err error) {
+	err = t.use("release the connections of", func(c *conn) (err error) {
+		released, err = c.releaseFlows()
+		return err
+	})
+	return released, err
+}
+
 // Delete deletes the table and the return path, if they exist. Redirected connections that are still open then hang, so
-// apply the zero Rules and wait for them first.
+// apply the zero Rules, and wait for them and for ReleaseFlows first.
 func (t *Table) Delete() error {
 	t.applied = nil
 	if err := t.use("delete", (*conn).delete); !errors.Is(err, errNoNftables) {

@@ -287,10 +287,23 @@ func (w *Worker) checkSockets(spec Spec, status *Status) error {
 		return err == nil && open == 0
 	}
 	status.Listening = status.Listening || spec.AwaitListeners && listens(w.c.Slot.Ports())
-	status.Idle = status.Idle || spec.AwaitIdle && isIdle(mesh.ReservedPorts()) && (!spec.Egress.Present || isIdle(mesh.EgressPorts()))
+	status.Idle = status.Idle || spec.AwaitIdle && isIdle(mesh.ReservedPorts()) && (!spec.Egress.Present || isIdle(mesh.EgressPorts())) && w.releaseFlows()
 	status.EgressListening = status.EgressListening || spec.Egress.AwaitListeners && listens(w.c.Slot.EgressPorts())
 	status.EgressIdle = status.EgressIdle || spec.Egress.AwaitIdle && isIdle(w.c.Slot.EgressPorts())
 	return errors.Join(errs...)
+}
+
+// releaseFlows reports whether the table can be deleted without breaking a plaintext connection. A failure does not
+// keep the pod from leaving, because the mesh also runs on kernels whose connection tracking cannot be read.
+func (w *Worker) releaseFlows() bool {
+	if w.term == 0 {
+		return true
+	}
+	released, err := w.table.ReleaseFlows()
+	if err != nil {
+		w.c.Log.Warn("cannot wait for the plaintext connections that depend on the pod's rules", logkey.Error, err)
+	}
+	return released || err != nil
 }
 
 func (w *Worker) store(spec Spec) error {
