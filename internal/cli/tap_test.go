@@ -109,6 +109,18 @@ func TestTapReportsAnOlderPodAsIncomplete(t *testing.T) {
 	}
 }
 
+// The console closes a tap that no page shows, and polls it again when the page returns.
+func TestAClosedTapStartsAgain(t *testing.T) {
+	at := target{state: tappedProxy(t).Root()}
+	f := must.Get(at.dial())(t).tap(tap.Filter{Route: "shop/cart"})
+	for range 2 {
+		if b, err := f.poll(t.Context()); err != nil || len(b.Requests) != 2 {
+			t.Errorf("got %+v and %v, want two requests", b, err)
+		}
+		f.close()
+	}
+}
+
 func TestTapRejectsBadInput(t *testing.T) {
 	for args, want := range map[string]string{
 		"tap":                              "specify a kind and a name",
