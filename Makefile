@@ -338,7 +338,7 @@ PREVIOUS ?= HEAD~1
 
 .PHONY: chaos
 chaos: build envoy cluster-programs cluster-down ## inject faults under traffic and print the losses (TESTS=regexp, PREVIOUS=revision, KEEP=1; removes a running test cluster)
-	$(CLUSTER_TEST) -v -timeout 60m $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)' -scenarios='$(value TESTS)' $(if $(KEEP),-keep)
+	$(CLUSTER_TEST) -v -timeout 90m $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)' -scenarios='$(value TESTS)' $(if $(KEEP),-keep)
 
 RUNS   ?= 2
 REPORT ?= test/conformance/report.yaml
