@@ -107,14 +107,8 @@ e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
 e2e-programs: component-programs cluster-programs cluster-packages console-tools
 
 .PHONY: e2e-full
-e2e-full: e2e ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, mesh conformance with HTTP on demand, the production profile, cert-manager, two clusters, chaos and long-test
-	@$(call on-new-cluster,long-pods-test database-test node-test demo-mesh spire-test)
-	@trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down conformance-on-demand
-	@$(MAKE) production-test
-	@$(MAKE) cert-manager-test
-	@$(MAKE) multi-cluster-test
-	@$(MAKE) chaos
-	@$(MAKE) long-test
+e2e-full: ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, mesh conformance with HTTP on demand, the production profile, cert-manager, two clusters, chaos and long-test
+	@$(STAGES) 'e2e long-installed-test on-demand-test production-test cert-manager-test multi-cluster-test chaos long-test'
 
 .PHONY: unit
 unit: build $(RUNNER) ## run the unit tests
@@ -283,6 +277,14 @@ upgrade-test: e2e-programs ## e2e stage: upgrade a cluster from the latest relea
 .PHONY: installed-test
 installed-test: ## e2e stage: run conformance and all pod tests but the chart's on one new test cluster
 	@$(call on-new-cluster,conformance pods-test RUNS=1 REPORT=.build/conformance/report.yaml PODS='$(filter-out $(CHART_PODS),$(PODS))')
+
+.PHONY: long-installed-test
+long-installed-test:
+	@$(call on-new-cluster,long-pods-test database-test node-test demo-mesh spire-test)
+
+.PHONY: on-demand-test
+on-demand-test:
+	@trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down conformance-on-demand
 
 .PHONY: chart-test chart-test-in-namespace
 chart-test: e2e-programs ## e2e stage: run the chart's pod tests on a new cluster, in its own network namespace
