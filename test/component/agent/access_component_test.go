@@ -69,6 +69,7 @@ func TestAccessPolicy(t *testing.T) {
 	// Without the CRD, the pod keeps its policy, also across a restart of the agent.
 	c.schedule("web", allow("other"))
 	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
+	awaitApplied() // a restarted agent first serves the last configuration that Envoy acknowledged
 	c.schedule("web", func(w *meshv1.Workload) { w.Access, w.Strict, w.PoliciesUnavailable = nil, false, true })
 	awaitApplied()
 	stop := r.sustain(t, func() error { return forbidden(r.meshed()) }, func() error { return strict(r.web) })
