@@ -177,12 +177,16 @@ func (l *loop) request(ctx context.Context, m fromEnvoy) {
 		}
 		l.met.answers.WithLabelValues(k.String(), result).Inc()
 	}
+	ahead := l.tracker.Ahead()
 	for _, r := range l.tracker.Request(m.req) {
 		if old := l.current.Refused; slices.Contains(old, r) {
 			continue // a retry failed the same way; already logged
 		}
 		l.log.LogAttrs(ctx, slog.LevelWarn, "envoy rejected a resource",
 			slog.String(logkey.Resource, r.Name.String()), slog.String(logkey.Reason, r.Detail))
+	}
+	if !ahead && l.tracker.Ahead() {
+		l.log.LogAttrs(ctx, slog.LevelInfo, "envoy has a newer configuration than the last known good one, and keeps it until the next update")
 	}
 	l.addRequests(l.tracker.TakeRequests())
 }

@@ -1,6 +1,7 @@
 // Package xds serves delta xDS to one local Envoy over a Unix socket. It reports which resources Envoy
 // accepted, rejected or is still warming, and which ports it has bound. It persists the last known
-// good configuration and serves it at startup, before a controller is reachable.
+// good configuration and serves it at startup, before a controller is reachable, unless Envoy has a
+// newer one.
 //
 // The package does not translate resources or talk to the controller. Updates arrive through Apply;
 // results are returned by Apply and Observed. Package delta decides what to send and when, and package

@@ -4,6 +4,8 @@ package agent_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -66,14 +68,16 @@ func TestAccessPolicy(t *testing.T) {
 	awaitApplied()
 	r.await(t, "an allowed request", r.meshed)
 
-	// Without the CRD, the pod keeps its policy, also across a restart of the agent.
+	// Without the CRD, the pod keeps its policy, also if the agent restarts before it has stored Envoy's answer.
+	stored := filepath.Join(r.config.LastGoodDir, "last-good")
+	allowing := must.Get(os.ReadFile(stored))(t)
 	c.schedule("web", allow("other"))
 	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
-	awaitApplied() // a restarted agent first serves the last configuration that Envoy acknowledged
 	c.schedule("web", func(w *meshv1.Workload) { w.Access, w.Strict, w.PoliciesUnavailable = nil, false, true })
 	awaitApplied()
 	stop := r.sustain(t, func() error { return forbidden(r.meshed()) }, func() error { return strict(r.web) })
 	r.stopAgent()
+	must.NoError(t, os.WriteFile(stored, allowing, 0o600))
 	r.startAgent()
 	r.awaitHealth(t, health.Ready, "")
 	stop()

@@ -24,7 +24,7 @@ const (
 // Removals follow in reverse order, one kind at a time. Scopes that draining connections may use are
 // retained; see retainScopes.
 func (b *Tracker) Next() []*discoveryv3.DeltaDiscoveryResponse {
-	if !b.open || !b.loaded {
+	if !b.serving() {
 		return nil
 	}
 	var out []*discoveryv3.DeltaDiscoveryResponse
@@ -47,7 +47,7 @@ func (b *Tracker) Next() []*discoveryv3.DeltaDiscoveryResponse {
 // Settled reports whether Envoy has ACKed or NACKed everything that can currently be sent. It is
 // meaningful only after a call to Next.
 func (b *Tracker) Settled() bool {
-	if !b.open || !b.loaded || b.scopesDue || !b.kinds[kind.Clusters].answered || !b.kinds[kind.Listeners].answered {
+	if !b.serving() || b.scopesDue || !b.kinds[kind.Clusters].answered || !b.kinds[kind.Listeners].answered {
 		return false
 	}
 	for k := range kind.Kind(kind.Count) {

@@ -21,7 +21,7 @@ func (b *Tracker) Open() {
 
 // Close ends the current stream, if any.
 func (b *Tracker) Close() {
-	b.open, b.scopesDue = false, false
+	b.open, b.ahead, b.scopesDue = false, false, false
 	for k := range kind.Kind(kind.Count) {
 		s := &b.kinds[k]
 		if !k.Named() {
@@ -65,6 +65,7 @@ func (b *Tracker) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Rej
 	}
 	if !s.subscribed {
 		s.subscribe(req.GetInitialResourceVersions())
+		b.checkAhead(s)
 		if k == kind.Scopes {
 			b.scopesDue = false
 			b.taint(s)

@@ -25,6 +25,8 @@ type Tracker struct {
 	nonce uint64 // nonce of the latest response
 
 	loaded          bool // a configuration, possibly empty, was received or restored
+	restored        bool // that configuration was restored, and no update has followed
+	ahead           bool // see Ahead
 	open            bool // Envoy is connected
 	scopesDue       bool // a newly accepted listener may be about to subscribe to scopes
 	listenerReplies uint64
@@ -107,7 +109,7 @@ func (s *state) reset() {
 
 // Restore loads the last known good state. Call it before any other method.
 func (b *Tracker) Restore(im *lastgood.Image) {
-	b.loaded = true
+	b.loaded, b.restored = true, true
 	for n, r := range im.Resources {
 		k, ok := kind.Of(n.TypeURL)
 		if !ok {
@@ -135,7 +137,7 @@ func (b *Tracker) Restore(im *lastgood.Image) {
 // Update applies an update from the controller to the desired state. The update is relative to the
 // last Commit or Checkpoint; any update since then is rolled back first.
 func (b *Tracker) Update(u resource.Update) {
-	b.loaded = true
+	b.loaded, b.restored, b.ahead = true, false, false
 	stale := b.undo
 	b.undo = map[resource.Name]*resource.Resource{}
 	for n, r := range stale {

@@ -429,6 +429,11 @@ func (h *history) act() {
 }
 
 func (h *history) finish() {
+	for h.step() {
+	}
+	if h.tracker.Ahead() {
+		h.tracker.Update(h.diff(h.want, false))
+	}
 	h.settle()
 	for n := range h.good {
 		if h.image.Resources[n] == nil {
