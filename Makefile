@@ -106,10 +106,6 @@ e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
 .PHONY: e2e-programs
 e2e-programs: component-programs cluster-programs cluster-packages console-tools
 
-.PHONY: e2e-full
-e2e-full: ## run e2e and the long scenarios: other ways to install, databases in the mesh, node events, the mesh demo, SPIRE, mesh conformance with HTTP on demand, the production profile, cert-manager, two clusters, chaos and long-test
-	@$(STAGES) 'e2e long-installed-test on-demand-test production-test cert-manager-test multi-cluster-test chaos long-test'
-
 .PHONY: unit
 unit: build $(RUNNER) ## run the unit tests
 	@$(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) $(TESTFLAGS) $(NO_RACE)
@@ -229,10 +225,10 @@ cluster-up: $(CLUSTER) envoy $(if $(filter none,$(CHART)),,build) ## start the t
 cluster-down: $(CLUSTER) ## remove the test cluster
 	@$(CLUSTER) down
 
-# Also removes the cluster that an interrupted chart-test left.
+# Also removes the clusters that interrupted stages left in their own network namespaces.
 .PHONY: clusters-down
 clusters-down:
-	@for dir in $(wildcard .build/cluster $(CHART_CLUSTER)); do AETHER_CLUSTER="$(CURDIR)/$$dir" $(MAKE) cluster-down; done
+	@for dir in $(wildcard .build/cluster .build/*-cluster); do AETHER_CLUSTER="$(CURDIR)/$$dir" $(MAKE) cluster-down; done
 
 .PHONY: cluster-load
 cluster-load: $(CLUSTER) ## load image archives into the test cluster (IMAGES="a.tar b.tar")
@@ -252,7 +248,6 @@ CLUSTER_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_cluster_test
 PODS          := $(sort $(dir $(shell find . -name '*_pods_test.go' -not -path './.build/*')))
 # These tests mostly wait for rollouts, so make e2e gives them a second cluster.
 CHART_PODS    := ./test/e2e/chart/
-CHART_CLUSTER := .build/chart-cluster
 CLUSTER_TEST  := $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 $(TEST_ARGS) -timeout 30m -tags cluster
 # These packages check that a cluster leaves nothing on the host, so they run one at a time.
 SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
@@ -261,6 +256,8 @@ SLOWEST       := ./test/e2e/kubernetes/
 
 # Runs the given targets on a new cluster with Aether installed, and removes it even if they fail.
 on-new-cluster = trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down cluster-up $(1)
+# A make in a new network namespace, whose cluster has the given name. It cannot download anything.
+isolated = AETHER_CLUSTER='$(CURDIR)/.build/$(1)-cluster' tools/make/isolated.sh $(MAKE)
 
 .PHONY: cluster-self-test
 cluster-self-test: cluster-programs cluster-down ## e2e stage: test the test cluster itself (removes a running one)
@@ -278,18 +275,10 @@ upgrade-test: e2e-programs ## e2e stage: upgrade a cluster from the latest relea
 installed-test: ## e2e stage: run conformance and all pod tests but the chart's on one new test cluster
 	@$(call on-new-cluster,conformance pods-test RUNS=1 REPORT=.build/conformance/report.yaml PODS='$(filter-out $(CHART_PODS),$(PODS))')
 
-.PHONY: long-installed-test
-long-installed-test:
-	@$(call on-new-cluster,long-pods-test database-test node-test demo-mesh spire-test)
-
-.PHONY: on-demand-test
-on-demand-test:
-	@trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down conformance-on-demand
-
 .PHONY: chart-test chart-test-in-namespace
 chart-test: e2e-programs ## e2e stage: run the chart's pod tests on a new cluster, in its own network namespace
 	@$(GO) mod download
-	@AETHER_CLUSTER='$(CURDIR)/$(CHART_CLUSTER)' tools/make/isolated.sh $(MAKE) chart-test-in-namespace
+	@$(call isolated,chart) chart-test-in-namespace
 
 chart-test-in-namespace:
 	@$(call on-new-cluster,pods-test PODS=$(CHART_PODS))
@@ -339,8 +328,8 @@ long-test: component-programs cluster-programs cluster-down ## run the TestLong 
 PREVIOUS ?= HEAD~1
 
 .PHONY: chaos
-chaos: build envoy cluster-programs cluster-down ## inject faults under traffic and print the losses (TESTS=regexp, PREVIOUS=revision, KEEP=1; removes a running test cluster)
-	$(CLUSTER_TEST) -v -timeout 90m $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)' -scenarios='$(value TESTS)' $(if $(KEEP),-keep)
+chaos: build envoy cluster-programs cluster-down ## inject faults under traffic and print the losses (TESTS=regexp, SKIP=regexp, PREVIOUS=revision, KEEP=1; removes a running test cluster)
+	$(CLUSTER_TEST) -v -timeout 90m $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)' -scenarios='$(value TESTS)' -skip-scenarios='$(value SKIP)' $(if $(KEEP),-keep)
 
 RUNS   ?= 2
 REPORT ?= test/conformance/report.yaml

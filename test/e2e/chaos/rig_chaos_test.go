@@ -31,6 +31,7 @@ const waitTimeout = 90 * time.Second
 var (
 	previous = flag.String("previous", "HEAD~1", "revision to upgrade from")
 	only     = flag.String("scenarios", "", "regular expression that selects scenarios by name")
+	skipped  = flag.String("skip-scenarios", "", "regular expression that excludes scenarios by name")
 	keep     = flag.Bool("keep", false, "leave the cluster running in .build/cluster")
 )
 
@@ -70,7 +71,7 @@ func newRig(t *testing.T) *rig {
 	must.NoError(r, err)
 	cache, err := build.Cache()
 	must.NoError(r, err)
-	config := cluster.Config{Root: root, Dir: filepath.Join(root, ".build/cluster"), Nodes: 2, KubeletSync: kubeletSync, Out: os.Stderr}
+	config := cluster.Config{Root: root, Dir: cluster.DefaultDir(root), Nodes: 2, KubeletSync: kubeletSync, Out: os.Stderr}
 	c, err := cluster.In(config.Dir)
 	must.NoError(r, err)
 	if !*keep {

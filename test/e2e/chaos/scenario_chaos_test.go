@@ -55,20 +55,26 @@ var scenarios = []scenario{
 	{name: "the GatewayClass is force-deleted and recreated", settings: longSVIDs, fault: (*rig).recreateClass},
 }
 
-// selected returns the scenarios that -scenarios matches.
+// selected returns the scenarios that -scenarios matches and -skip-scenarios does not.
 func selected(t *testing.T) []scenario {
 	t.Helper()
 	pattern, err := regexp.Compile(*only)
 	if err != nil {
 		t.Fatalf("-scenarios: %v", err)
 	}
+	skip, err := regexp.Compile(*skipped)
+	if err != nil {
+		t.Fatalf("-skip-scenarios: %v", err)
+	}
 	var names string
 	for _, s := range scenarios {
 		names += "\n" + s.name
 	}
-	out := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario) bool { return !pattern.MatchString(s.name) })
+	out := slices.DeleteFunc(slices.Clone(scenarios), func(s scenario) bool {
+		return !pattern.MatchString(s.name) || *skipped != "" && skip.MatchString(s.name)
+	})
 	if len(out) == 0 {
-		t.Fatalf("-scenarios %q matches none of:%s", *only, names)
+		t.Fatalf("-scenarios %q and -skip-scenarios %q select none of:%s", *only, *skipped, names)
 	}
 	return out
 }
