@@ -71,6 +71,10 @@ func newRig(t testing.TB, c plan.Config) *rig {
 	})
 	must.NoError(r.t, err)
 	t.Cleanup(func() {
+		if t.Failed() {
+			page, err := r.plane.Admin(context.Background(), "/stats?usedonly&filter=timeout|fail|overflow|error")
+			t.Logf("Envoy's failure counters (%v):\n%s", err, page)
+		}
 		must.NoError(r.t, r.plane.Close())
 		if text, _ := os.ReadFile(log.Name()); t.Failed() {
 			t.Logf("Envoy's log:\n%s", text)

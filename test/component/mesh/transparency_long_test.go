@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"aether.io/aether/test/framework/wait"
 )
 
 // The waits exceed the kernel's limits for half-closed connections, and Envoy's for idle and stalled ones.
@@ -101,6 +103,13 @@ func TestLongManyWebSocketsFromOneCaller(t *testing.T) {
 		}
 		x.note("%d connections are open", open)
 		x.close()
+		// On a busy host, closing them can occupy Envoy's only worker for longer than its connect timeout.
+		wait.For(t, "Envoy to close the connections", func() error {
+			if active := c.stat("listener.inbound.downstream_cx_active"); active > 0 {
+				return fmt.Errorf("%d are open", active)
+			}
+			return nil
+		})
 	}
 	c.check(fmt.Sprint(count, " connections are open"))
 }
