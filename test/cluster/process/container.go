@@ -15,21 +15,26 @@ func InContainer(container, program string) (pid int, err error) {
 	if _, id, found := strings.Cut(container, "://"); found {
 		container = id
 	}
-	groups, err := filepath.Glob("/proc/[0-9]*/cgroup")
+	return find(program, "cgroup", container)
+}
+
+// InPod returns the host PID of a program in the pod with the given UID, which is in the paths of the pod's volumes.
+func InPod(uid, program string) (pid int, err error) { return find(program, "mountinfo", uid) }
+
+// find returns the process of a program that has id in one of its files in /proc.
+func find(program, file, id string) (pid int, err error) {
+	dirs, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
 		return 0, err
 	}
-	for _, file := range groups {
-		dir := filepath.Dir(file)
-		group, err1 := os.ReadFile(file)
-		command, err2 := os.ReadFile(filepath.Join(dir, "cmdline"))
-		if err1 != nil || err2 != nil { // the process has exited
+	for _, dir := range dirs {
+		command, err := os.ReadFile(filepath.Join(dir, "cmdline")) // fails if the process has exited
+		if name, _, _ := bytes.Cut(command, []byte{0}); err != nil || filepath.Base(string(name)) != program {
 			continue
 		}
-		name, _, _ := bytes.Cut(command, []byte{0})
-		if container != "" && strings.Contains(string(group), container) && filepath.Base(string(name)) == program {
+		if text, err := os.ReadFile(filepath.Join(dir, file)); err == nil && id != "" && strings.Contains(string(text), id) {
 			return strconv.Atoi(filepath.Base(dir))
 		}
 	}
-	return 0, fmt.Errorf("process %s of container %q not found on this host", program, container)
+	return 0, fmt.Errorf("no process %s on this host has %q in its %s", program, id, file)
 }

@@ -28,30 +28,30 @@ const (
 
 // controller is a running controller process.
 type controller struct {
-	pod, address string
-	pid          int
+	pod, uid, address string
+	pid               int
 }
 
 // controllers waits until every controller pod has a process that serves metrics, and returns them.
 func (r *rig) controllers() (out []controller) {
 	r.Helper()
 	for pod, address := range r.pods("controller") {
-		out = append(out, r.running(controller{pod: pod, address: address}))
+		c := controller{pod: pod, address: address, uid: r.kubectl("", "get", "pod", pod, "--namespace="+release.Namespace, "--output=jsonpath={.metadata.uid}")}
+		r.eventually(pod+" runs", func(ctx context.Context) error {
+			if _, err := r.metric(ctx, address, leaderMetric); err != nil {
+				return err
+			}
+			return c.findProcess()
+		})
+		out = append(out, c)
 	}
 	return out
 }
 
-// running waits until a replica runs, and returns it with its current process.
-func (r *rig) running(c controller) controller {
-	r.Helper()
-	r.eventually(c.pod+" runs", func(ctx context.Context) error {
-		_, err := r.metric(ctx, c.address, leaderMetric)
-		if err == nil {
-			c.pid, err = process.InContainer(r.field(ctx, "pod/"+c.pod, release.Namespace, "{.status.containerStatuses[0].containerID}"), "aether-controller")
-		}
-		return err
-	})
-	return c
+// findProcess sets the replica's current process. It calls no API, because a step of a rotation could end meanwhile.
+func (c *controller) findProcess() (err error) {
+	c.pid, err = process.InPod(c.uid, "aether-controller")
+	return err
 }
 
 const leaderMetric = "aether_leader"

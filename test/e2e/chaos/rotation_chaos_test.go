@@ -124,7 +124,7 @@ func (r *rig) rotateAndKill() {
 			inStep := `coxswain_discovery_ca_rotation_step{step="` + step + `"}`
 			leader := r.leader(replicas, inStep)
 			if leader.pid == 0 {
-				leader = r.running(leader)
+				must.NoError(r, leader.findProcess())
 			}
 			r.killController(leader, "in step "+step)
 			// Nothing advances the rotation until the Lease expires, so the other replica must stay in the step.
