@@ -1,33 +1,32 @@
-# The schedule of make e2e-full. The long scenarios mostly wait, so three clusters run at once.
+# The schedule of make e2e-full. The long scenarios run in two lanes. On two cores, a third makes tests time out.
 
 .PHONY: e2e-full
 e2e-full: ## run e2e and all long scenarios, which test/cluster/README.md lists (takes hours)
 	@$(STAGES) e2e-full-programs -- 'e2e long-lanes chaos-floods'
 
-# Downloads what the isolated lanes need, except for the conformance suite, which e2e builds.
+# Builds before tests compete for the CPU, and downloads for the isolated lane. e2e gets the conformance suite.
 .PHONY: e2e-full-programs
 e2e-full-programs: e2e-programs
 	@$(MAKE) cluster-programs cluster-packages SPIRE=1 PROFILE=production
 	@$(GO) mod download
 
-# The first lane downloads programs, so it has the host's network. The conformance suite has one
-# output directory, so its runs share a lane.
+# The first lane downloads programs, so it has the host's network. It runs long-test last, which keeps that stage's
+# load away from chaos. The conformance suite has one output directory, so its runs share a lane.
 .PHONY: long-lanes
 long-lanes:
-	@$(STAGES) 'long-test cert-manager-test host-installed-test' \
-	  'isolated-long-installed-test isolated-multi-cluster-test' \
-	  'isolated-chaos-faults isolated-production-test isolated-on-demand-test'
+	@$(STAGES) 'long-installed-test cert-manager-test multi-cluster-test long-test' \
+	  '$(addprefix isolated-,chaos-faults long-pods-stage production-test on-demand-test)'
 
 isolated-%:
 	@$(call isolated,$*) $*
 
-.PHONY: host-installed-test
-host-installed-test:
-	@$(call on-new-cluster,database-test demo-mesh)
-
 .PHONY: long-installed-test
 long-installed-test:
-	@$(call on-new-cluster,long-pods-test node-test spire-test)
+	@$(call on-new-cluster,database-test node-test demo-mesh spire-test)
+
+.PHONY: long-pods-stage
+long-pods-stage:
+	@$(call on-new-cluster,long-pods-test)
 
 .PHONY: on-demand-test
 on-demand-test:
