@@ -236,7 +236,15 @@ func TestCARotationSurvivesLeaderKillsAndAnOfflineClient(t *testing.T) {
 func (r *rotationRig) rotateUnderFaults() (rotation.Status, *corev1.ConfigMap) {
 	_, first := r.await(ca.StepIdle, "")
 	r.kubectl("", "annotate", "configmap", "-n", namespace, cakube.BundleName, "example.com/note=kept", sourcekube.EpochAnnotation+"=7")
+	sealed := r.storedState(r.Context(), "aether-last-good", "sealed")
 	r.begin(first)
+	if r.mode == rotation.ModeExternal {
+		// The previous key has left the Secret, so a restarted replica needs the objects under the new one.
+		r.eventually("the last known good objects under the new key", func(ctx context.Context) bool {
+			now := r.storedState(ctx, "aether-last-good", "sealed")
+			return now != "" && now != sealed
+		})
+	}
 	r.walkWithLeaderKills(first)
 	duringSwitch, err := r.core.ConfigMaps(namespace).Get(r.Context(), cakube.BundleName, metav1.GetOptions{})
 	if err != nil {
