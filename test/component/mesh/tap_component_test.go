@@ -4,6 +4,7 @@ package mesh_test
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -59,7 +60,9 @@ func TestTapReportsTheRequestsOfPods(t *testing.T) {
 		}
 		raw := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+cart.address+"?secret", http.NoBody))(t)
 		raw.Host, raw.URL.Opaque = "cart", "/outer/\xff\u202e" // only HTTP/2 can carry these bytes
-		must.NoError(t, must.Get(front.client(t, true).RoundTrip(raw))(t).Body.Close())
+		response := must.Get(front.client(t, true).RoundTrip(raw))(t)
+		must.Get(io.ReadAll(response.Body))(t) // closing an unread body can reset the stream, which is a failure
+		must.NoError(t, response.Body.Close())
 		want := []string{
 			"shop/back PURGE " + v2.address + `/direct 200  "" mTLS failed=false`,
 			"web/front GET " + cart.address + `/again 503  "shop/producer" mTLS failed=true`,
