@@ -3,7 +3,6 @@
 package xds
 
 import (
-	"errors"
 	"os"
 	"os/exec"
 	"strings"
@@ -29,11 +28,8 @@ func (r *fixture) restartBehind(edit func()) {
 	must.NoError(r.t, os.RemoveAll(r.dir+"/state"))
 	must.NoError(r.t, os.Rename(r.dir+"/earlier", r.dir+"/state"))
 	r.serve()
-	wait.For(r.t, "the server to compare Envoy's versions", func() error {
-		if r.srv.Observed().Configured || strings.Contains(r.logs(), "envoy has a newer configuration") {
-			return nil
-		}
-		return errors.New("it has neither configured Envoy nor found it ahead")
+	wait.Until(r.t, "the server has configured Envoy or found it ahead", func() bool {
+		return r.srv.Observed().Configured || strings.Contains(r.logs(), "envoy has a newer configuration")
 	})
 }
 

@@ -105,10 +105,8 @@ func TestLongManyWebSocketsFromOneCaller(t *testing.T) {
 		x.close()
 		// On a busy host, closing them can occupy Envoy's only worker for longer than its connect timeout.
 		wait.For(t, "Envoy to close the connections", func() error {
-			if active := c.stat("listener.inbound.downstream_cx_active"); active > 0 {
-				return fmt.Errorf("%d are open", active)
-			}
-			return nil
+			active := c.stat("listener.inbound.downstream_cx_active")
+			return wait.Expect(active == 0, "%d are open", active)
 		})
 	}
 	c.check(fmt.Sprint(count, " connections are open"))
