@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/trace"
 )
 
@@ -47,9 +48,12 @@ func objectLink(name string) string {
 	return ""
 }
 
-// backendLink returns the link to the Service of namespace/name:port.
+// backendLink returns the link to the Service of namespace/name:port, or "" for the address of a pod or an outside host.
 func backendLink(backend string) string {
 	service, _, _ := strings.Cut(backend, ":")
+	if _, isService := key.ParseName(service); !isService {
+		return ""
+	}
 	return link("mesh", "service", service)
 }
 

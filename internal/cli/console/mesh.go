@@ -230,7 +230,7 @@ func (o *objectIndex) meshMode(namespace string) badge {
 	case mesh.IsStrict(ns.GetLabels()):
 		return badge{good, "Strict mTLS"}
 	default:
-		return badge{good, "Permissive mTLS"}
+		return badge{good, "Permissive by default"} // AccessPolicies make their pods strict
 	}
 	return badge{neutral, "Not meshed"}
 }

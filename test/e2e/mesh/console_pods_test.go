@@ -79,6 +79,10 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: viewer}]
 `
 
+// deadLinks lists the links of a page that the console answers with an error.
+const deadLinks = `Promise.all([...document.querySelectorAll("main a")].map(a => fetch(a.href)))
+  .then(responses => responses.filter(r => !r.ok).map(r => r.url).join(" "))`
+
 // repeat sends a request at an interval until the test ends. failing is the probability that a request asks for a 503.
 func repeat(t *testing.T, q request, interval time.Duration, failing float64) {
 	var sender sync.WaitGroup
@@ -123,7 +127,8 @@ func TestPodsConsole(t *testing.T) {
 		{"", "route?name=HTTPRoute/shop/orders", []string{"Service/shop/orders, port 80", "2 of 2 have accepted the route", "The mesh"}},
 		{"trace", "trace?url=http://shop.example.com/cart/items/7", []string{"The request reaches a backend", "No match on headers"}},
 		{"", "trace?url=http://orders.shop/export&from=serviceaccount/shop/reports", []string{"The mesh denies the call", "AccessPolicy/shop/orders"}},
-		{"", "mesh", []string{"shop Permissive mTLS", "/s denied", "shop/orders"}},
+		{"", "trace?url=http://api.outside.test&from=serviceaccount/shop/cart", []string{"api.outside.test:80 Outside the cluster", "EgressPolicy/shop/cart"}},
+		{"", "mesh", []string{"shop Permissive by default", "/s denied", "shop/orders"}},
 		{"mesh", "mesh?namespace=shop", []string{
 			"4 pods in the mesh", "Gateway shop/edge shop/storefront:80 mTLS", "shop/storefront shop/cart:80 mTLS", "% failed", "shop/cart shop/orders:90 mTLS – TCP: 1 open",
 			"shop/cart Outside api.outside.test:80", "shop/reports shop/orders:80 mTLS", "/s denied",
@@ -135,6 +140,11 @@ func TestPodsConsole(t *testing.T) {
 	for _, v := range views {
 		if w.Visit(v.view, v.texts...); strings.HasPrefix(v.view, "mesh") || strings.Contains(v.view, "from=") || v.view == "" {
 			w.Audit() // TestConsole audits the other views
+		}
+		if strings.HasPrefix(v.view, "trace") {
+			if dead := w.Value(deadLinks); dead != "" {
+				t.Errorf("%s has links that fail: %s", v.view, dead)
+			}
 		}
 	}
 	for _, v := range views {
