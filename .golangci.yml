@@ -148,7 +148,7 @@ linters:
     rules:
       # Only pure packages are denied the clock.
       - linters: [forbidigo]
-        path-except: ^internal/(model|envoy|routing)/
+        path-except: ^internal/(model|envoy|routing|diagnose)/
         text: a pure package has no clock
       # Programs, tools and the harness read their environment and print.
       - linters: [forbidigo]

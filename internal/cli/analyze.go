@@ -21,13 +21,13 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/source/loader"
 )

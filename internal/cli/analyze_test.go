@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/analyze/code"
 )
 
 // execute runs a command as main does and returns its output and exit status.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/analyze"
 )
 
 // apiServer starts a fake API server and returns its kubeconfig. It serves the given lists by path,

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/diagnose/analyze"
 )
 
 // clusterWithoutAether starts an API server that has two Ingresses and no CRDs, and returns its kubeconfig.

@@ -13,11 +13,11 @@ import (
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/version"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source/loader"
 )
 

@@ -13,9 +13,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"aether.io/aether/internal/cli/bundle"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/version"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source/loader"
 )
 

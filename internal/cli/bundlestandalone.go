@@ -15,10 +15,10 @@ import (
 
 	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/standalone"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/version"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source/file/watch"
 	"aether.io/aether/internal/source/loader"
 	"aether.io/aether/internal/source/manifest"

@@ -13,11 +13,11 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source/loader"
 )
 

@@ -18,10 +18,10 @@ import (
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/trace"
 )
 
 // consoleSource gives the console the results of the other commands.

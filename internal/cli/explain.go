@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"aether.io/aether/internal/routing/analyze/code"
+	"aether.io/aether/internal/diagnose/analyze/code"
 )
 
 // explanation is the JSON form of a finding code.

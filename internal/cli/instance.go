@@ -15,9 +15,9 @@ import (
 
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/standalone"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/statedir"
-	"aether.io/aether/internal/routing/analyze"
 )
 
 // target holds the flags that select a running Aether and the output format.

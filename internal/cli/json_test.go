@@ -15,6 +15,9 @@ import (
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/controller/propagation"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/model/fleet"
@@ -22,9 +25,6 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/analyze/code"
-	"aether.io/aether/internal/routing/trace"
 	"aether.io/aether/internal/source"
 )
 

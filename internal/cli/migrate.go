@@ -14,9 +14,9 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/migrate"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/ingress/migrate"
 	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/source/loader"

@@ -17,9 +17,9 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/trace"
 	"aether.io/aether/internal/source/loader"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/routing/trace"
+	"aether.io/aether/internal/diagnose/trace"
 )
 
 const meshManifests = "testdata/trace/mesh.yaml"

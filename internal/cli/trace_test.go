@@ -9,9 +9,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/trace"
 )
 
 const shop = "testdata/trace/shop.yaml"
@@ -128,7 +128,7 @@ func TestTraceNamesInvalidDocumentsAndEscapesText(t *testing.T) {
 }
 
 func TestTraceNamesDroppedAddresses(t *testing.T) {
-	example, err := os.ReadFile("../routing/analyze/code/examples/AET2110.yaml")
+	example, err := os.ReadFile("../diagnose/analyze/code/examples/AET2110.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,9 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/scope"
-	"aether.io/aether/internal/routing/analyze"
 )
 
 // workloadPort is a TCP port of a Service that selects a meshed pod.

@@ -9,6 +9,7 @@ import (
 	"aether.io/aether/internal/controller/provision/filestore"
 	"aether.io/aether/internal/controller/quarantine/store"
 	"aether.io/aether/internal/controller/status"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/identity/attest"
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/process/inspect"
@@ -16,7 +17,6 @@ import (
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/statedir"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/file"
 )

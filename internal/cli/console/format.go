@@ -12,11 +12,11 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/trace"
 )
 
 // functions returns the functions of the templates. They return plain strings, which the templates escape.

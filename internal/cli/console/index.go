@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/report"
-	"aether.io/aether/internal/routing/trace"
 )
 
 // statusLead is the longest time for which the analysis lets the status load alone.

@@ -11,10 +11,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 )

@@ -10,11 +10,11 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/report"
-	"aether.io/aether/internal/routing/trace"
 )
 
 // shownProxies limits the proxies on the page of a route. A route in the mesh has one for each node.

@@ -7,10 +7,10 @@ import (
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/controller/rotation"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/trace"
 )
 
 // Source supplies the console's data. Different functions are called concurrently. Only Workloads and Tap can be

@@ -10,7 +10,7 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/routing/trace"
+	"aether.io/aether/internal/diagnose/trace"
 )
 
 // The page shows at most this many of the closest candidates, and this many examples.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/routing/report"
-	"aether.io/aether/internal/routing/trace"
 )
 
 // maxRules is the number of rules that [Trace] lists by default for one decision.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/routing/trace"
+	"aether.io/aether/internal/diagnose/trace"
 )
 
 // maxCandidates is the number of candidates that [Trace] lists by default.

@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/journal"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/analyze/code"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/source"
 )

@@ -7,9 +7,9 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/journal"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/foreign"
 )
 

@@ -10,9 +10,9 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/routing/foreign"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/diagnose/analyze"
 )
 
 // skipPatches replaces the documents of each file that a kustomization among the documents lists as a

@@ -11,9 +11,9 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source/gatewayfields"
 	"aether.io/aether/internal/source/manifest"
 )

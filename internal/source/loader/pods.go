@@ -7,8 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/analyze"
 )
 
 // podOwner has the fields in which Pods, CronJobs and the other workload kinds describe their pods.

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"strings"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/analyze"
 	"aether.io/aether/internal/source/crd"
 	"aether.io/aether/internal/source/file/watch"
 	"aether.io/aether/internal/source/manifest"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"aether.io/aether/internal/routing/analyze"
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/source/loader"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/trace"
 	"aether.io/aether/test/component/reference"
 	"aether.io/aether/test/framework/admit"
 )

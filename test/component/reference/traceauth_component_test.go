@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/analyze"
-	"aether.io/aether/internal/routing/trace"
 	"aether.io/aether/test/component/reference"
 )
 

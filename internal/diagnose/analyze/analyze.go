@@ -1,0 +1,355 @@
+// Package analyze finds problems in configuration objects and reports them with stable codes. It runs
+// the controller's routing graph and converts the resulting statuses to findings, so it always agrees
+// with the controller. Additional lints cover problems that no status reports.
+//
+// Unless the input is declared complete, stubs replace referenced objects that are missing. The
+// package performs no I/O.
+package analyze
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/meshconfig"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/foreign"
+	"aether.io/aether/internal/routing/meshquota"
+)
+
+// Config describes the installation and the completeness of the input.
+type Config struct {
+	ControllerName   string // selects the GatewayClasses to analyze
+	ReleaseNamespace string // every namespace inherits this namespace's MeshConfig
+	System           meshconfig.System
+	SystemKnown      bool      // System comes from an installation, not from the defaults
+	Now              time.Time // reference time for certificate validity
+	// Complete means that the input has all objects, so a reference to a missing one is an error.
+	Complete bool
+	// Live means that the input comes from a cluster and includes generated objects, such as Gateway
+	// Services and EndpointSlices. It implies Complete.
+	Live bool
+	// Standalone means that Gateways have no Services and that selectors generate no endpoints.
+	Standalone bool
+	PortOffset uint32 // added to each listener port in standalone mode
+	// Mesh says whether the installation runs the service mesh. Standalone implies MeshDisabled.
+	Mesh MeshState
+	// ExcludedRuntimeClasses names the RuntimeClasses whose pods stay outside the mesh. Only a cluster shows them.
+	ExcludedRuntimeClasses []string
+	// DefaultAccess is the Helm value mesh.defaultAccess. Empty means unknown.
+	DefaultAccess mesh.DefaultAccess
+	// Limits holds the installation's restrictions. Nil means the defaults.
+	Limits *Limits
+	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these
+	// kinds.
+	Unlisted map[object.Kind]string
+	// Assumed configures the IngressClass for the Ingresses that no class of Aether serves.
+	Assumed Assumption
+}
+
+// Limits holds the settings of an installation that reject valid objects. See [routing.Config].
+type Limits struct {
+	SharedOnly                          bool
+	SharedMemory, MeshMemory            int64
+	SharedListeners, SharedCertificates int
+}
+
+// DefaultLimits returns the limits of an installation with the default Helm values.
+func DefaultLimits() Limits {
+	return Limits{
+		SharedMemory: routing.DefaultSharedMemory, SharedListeners: routing.DefaultSharedListeners, SharedCertificates: routing.DefaultSharedCertificates,
+		MeshMemory: meshquota.Default,
+	}
+}
+
+// MeshState says whether an installation runs the service mesh.
+type MeshState uint8
+
+// Values of MeshState.
+const (
+	MeshUnknown MeshState = iota // the input does not come from an installation
+	MeshEnabled
+	MeshDisabled
+)
+
+// Document is one input object and its location.
+type Document struct {
+	File     string           // empty for an object from a cluster
+	Line     func(string) int // optional; 1-based line of a field path ("" for the object), or 0 if unknown
+	Key      object.Key       // zero if the document does not identify an object
+	Object   object.Object    // nil if the object failed validation
+	Problems []LoadProblem    // problems found while loading
+	Foreign  *foreign.Object  // set for an unsupported kind that targets other objects
+	Pods     *Pods            // set for a Pod or a pod template that has a reserved port
+	Workload *Workload        // set for a Pod or a pod template in a file
+	StandIn  object.Object    // set for an invalid policy that selects pods; the controller applies it instead
+	Skipped  bool             // the document stands for a file that holds no manifest
+}
+
+// LoadProblem is a problem found while loading a document.
+type LoadProblem struct {
+	Path         string
+	Message      string
+	Rejected     bool // the problem makes the object invalid
+	Ignored      bool // Aether does not read this kind
+	Unknown      bool // the field is unknown
+	Experimental bool // only the Gateway API's experimental channel has the field or value
+	Pasted       bool // a valid value has an invisible or typographic character
+	Empty        bool // a null or an empty list can widen access
+}
+
+// Finding is one result of an analysis.
+type Finding struct {
+	Code     code.ID       `json:"code"`
+	Severity code.Severity `json:"severity"`
+	Object   string        `json:"object,omitempty"` // Kind/namespace/name, if known
+	Path     string        `json:"path,omitempty"`   // field path, if known
+	File     string        `json:"file,omitempty"`
+	Line     int           `json:"line,omitempty"` // 1-based; 0 if unknown
+	Message  string        `json:"message"`
+	Affects  []string      `json:"affects,omitempty"` // the served objects on which Object has no effect
+
+	Verdict   Verdict        `json:"verdict,omitempty"`   // only with [code.IngressVerdict]
+	Ingresses *VerdictCounts `json:"ingresses,omitempty"` // only with [code.IngressSummary]
+}
+
+// Run analyzes documents and returns findings sorted by file, line, object, path and code. It returns
+// an error only if c is invalid.
+func Run(c Config, documents []Document) ([]Finding, error) {
+	result, err := Translate(c, documents)
+	if err != nil {
+		return nil, err
+	}
+	return result.Findings, nil
+}
+
+// Translation holds the findings of an analysis, and the routing graph that they come from.
+type Translation struct {
+	Findings []Finding
+	// Verdicts has an entry for each Ingress that is invalid or has a class of Aether, and then one with their
+	// counts. It is empty if there is no such Ingress.
+	Verdicts  []Finding
+	Graph     *routing.Graph
+	Objects   map[object.Key]object.Object // the valid input objects and the stubs
+	Stubs     map[object.Key]bool
+	Documents map[object.Key]*Document // the first document for each key, even if it is invalid
+	Workloads []Workload               // the Pods and pod templates in files
+	Config    Config                   // with the state of the mesh that the input implies
+
+	analysis *analysis
+}
+
+// Translate is like [Run], but also returns the routing graph and its input.
+func Translate(c Config, documents []Document) (*Translation, error) {
+	c.Complete = c.Complete || c.Live
+	a := newAnalysis(c, documents)
+	for _, k := range slices.Sorted(maps.Keys(c.Unlisted)) {
+		a.findings = append(a.findings, Finding{Code: code.Unlisted, Severity: code.Info, Object: string(k), Message: "cannot be listed: " + c.Unlisted[k]})
+	}
+	a.readReferences()
+	a.compileRoutes()
+	a.readIngresses()
+	a.addStubs()
+	if err := a.runGraph(); err != nil {
+		return nil, err
+	}
+	a.lintExternalNames()
+	a.lint()
+	a.lintTargets()
+	a.lintContainerPorts(documents)
+	return &Translation{
+		Findings: a.sorted(), Verdicts: a.verdicts(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents,
+		Workloads: a.workloads, Config: a.c, analysis: a,
+	}, nil
+}
+
+// analysis holds the state of one call to Run.
+type analysis struct {
+	c         Config
+	codes     []code.Code
+	documents map[object.Key]*Document     // the first document for each key
+	rejected  map[object.Key]bool          // documents that failed validation
+	objects   map[object.Key]object.Object // valid input objects and stubs
+	stubs     map[object.Key]bool
+	foreign   []*Document // documents of unsupported kinds that have targets
+	workloads []Workload
+	refs      []reference // references from the input objects
+	routes    map[object.Key]routeInfo
+	graph     *routing.Graph
+	statuses  map[object.Key]routing.Status
+	tables    map[scopedName]*resource.Resource // the generated route scopes
+	findings  []Finding
+
+	assumedParameters   []object.Key // the GatewayParameters of the stub Gateways
+	mayUseExternalNames bool         // an Ingress has an external check without a Service, or an ExternalName Service
+}
+
+func newAnalysis(c Config, documents []Document) *analysis {
+	if c.Standalone {
+		c.Mesh = MeshDisabled
+	}
+	a := &analysis{
+		c: c, codes: code.All(), documents: map[object.Key]*Document{}, rejected: map[object.Key]bool{}, stubs: map[object.Key]bool{},
+		objects: map[object.Key]object.Object{},
+	}
+	for i := range documents {
+		a.addDocument(&documents[i])
+	}
+	a.inferMesh()
+	return a
+}
+
+// readReferences sets routes and refs on its first call.
+func (a *analysis) readReferences() {
+	if a.routes == nil {
+		a.routes = a.readRoutes()
+		a.refs = a.references()
+	}
+}
+
+// scopedName identifies a resource within a scope.
+type scopedName struct {
+	in   scope.Scope
+	name resource.Name
+}
+
+// addProblems reports the load problems of a document.
+func (a *analysis) addProblems(d *Document) {
+	for _, w := range d.Problems {
+		id, severity := d.classify(w)
+		if a.c.Live && d.StandIn != nil && w.Rejected { // with files, the API server will reject the object
+			w.Message += "; " + invalidEffect(d.Key.Kind, compilePodPolicy(d, standInDomain))
+		}
+		a.add(d, Finding{Code: id, Severity: severity, Path: w.Path, Message: w.Message})
+	}
+}
+
+// addDocument adds a document to the analysis and reports its load problems.
+func (a *analysis) addDocument(d *Document) {
+	if d.Foreign != nil { // its finding depends on its targets
+		a.foreign = append(a.foreign, d)
+		return
+	}
+	a.addProblems(d)
+	if d.Workload != nil {
+		a.workloads = append(a.workloads, *d.Workload)
+	}
+	if d.Key == (object.Key{}) {
+		return
+	}
+	if first, twice := a.documents[d.Key]; twice {
+		a.add(d, Finding{Code: code.Duplicate, Severity: code.Error, Message: "is already defined in " + location(first) + "; only that definition is analyzed"})
+		return
+	}
+	a.documents[d.Key] = d
+	if d.Object == nil {
+		a.rejected[d.Key] = true
+		return
+	}
+	a.objects[d.Key] = d.Object
+}
+
+// classify returns the code and severity for a load problem.
+func (d *Document) classify(w LoadProblem) (code.ID, code.Severity) {
+	meshConfig := d.Key.Kind == object.MeshConfig
+	switch {
+	case w.Ignored:
+		return code.IgnoredKind, code.Info
+	case d.Key == (object.Key{}):
+		return code.Unreadable, code.Error
+	case w.Empty:
+		return code.EmptyField, code.Error
+	case w.Pasted:
+		return code.Pasted, code.Warning
+	case meshConfig && w.Unknown:
+		return code.MeshUnknown, code.Error
+	case w.Unknown:
+		return code.Unknown, code.Error
+	case !w.Rejected:
+		return code.Dropped, code.Warning
+	case meshConfig && d.Key.Name != meshConfigName:
+		return code.MeshName, code.Error
+	case meshConfig:
+		return code.MeshInvalid, code.Error
+	}
+	return code.SchemaViolation, code.Error
+}
+
+// add records a finding at its location in a document.
+func (a *analysis) add(d *Document, f Finding) { a.findings = append(a.findings, d.locate(f)) }
+
+// locate sets the object, file and line of a finding.
+func (d *Document) locate(f Finding) Finding {
+	f.File = d.File
+	if d.Key != (object.Key{}) {
+		f.Object = d.Key.String()
+	} else if d.Foreign != nil {
+		f.Object = d.Foreign.Key.String()
+	}
+	if d.Line != nil {
+		f.Line = d.Line(f.Path)
+	}
+	return f
+}
+
+// report records a finding for an input object.
+func (a *analysis) report(k object.Key, id code.ID, path, format string, args ...any) {
+	a.reportAs(k, id, "", path, format, args...)
+}
+
+// reportAs is like report, but a non-empty severity overrides the code's default.
+func (a *analysis) reportAs(k object.Key, id code.ID, severity code.Severity, path, format string, args ...any) {
+	d := a.documents[k]
+	if d == nil {
+		return // stubs have no findings
+	}
+	if severity == "" {
+		severity = a.severity(id)
+	}
+	a.add(d, Finding{Code: id, Severity: severity, Path: path, Message: fmt.Sprintf(format, args...)})
+}
+
+// listed reports whether the objects of a kind could be listed.
+func (a *analysis) listed(k object.Kind) bool {
+	_, unlisted := a.c.Unlisted[k]
+	return !unlisted
+}
+
+func (a *analysis) severity(id code.ID) code.Severity {
+	if i := slices.IndexFunc(a.codes, func(c code.Code) bool { return c.ID == id }); i >= 0 {
+		return a.codes[i].Severity
+	}
+	return code.Warning
+}
+
+func (a *analysis) sorted() []Finding { return sortFindings(a.findings) }
+
+// sortFindings sorts a list in place and removes duplicates.
+func sortFindings(list []Finding) []Finding {
+	compare := func(x, y Finding) int {
+		return cmp.Or(cmp.Compare(x.File, y.File), cmp.Compare(x.Line, y.Line), cmp.Compare(x.Object, y.Object),
+			cmp.Compare(x.Path, y.Path), cmp.Compare(x.Code, y.Code), cmp.Compare(x.Message, y.Message))
+	}
+	slices.SortStableFunc(list, compare)
+	return slices.CompactFunc(list, func(x, y Finding) bool { return compare(x, y) == 0 })
+}
+
+// location formats the location of a document.
+func location(d *Document) string {
+	if d.File == "" {
+		return "the cluster"
+	}
+	if d.Line != nil {
+		if line := d.Line(""); line > 0 {
+			return fmt.Sprintf("%s:%d", d.File, line)
+		}
+	}
+	return d.File
+}

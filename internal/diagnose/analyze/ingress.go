@@ -1,0 +1,132 @@
+package analyze
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/report"
+)
+
+// Verdict compares how Aether serves an Ingress with how the controller of its dialect does.
+type Verdict string
+
+// Values of Verdict. They appear in JSON output and must not change.
+const (
+	Identical   Verdict = "identical"
+	Different   Verdict = "different"
+	Unsupported Verdict = "unsupported"
+)
+
+// VerdictCounts holds the number of Ingresses with each verdict.
+type VerdictCounts struct {
+	Identical   int `json:"identical"`
+	Different   int `json:"different"`
+	Unsupported int `json:"unsupported"`
+}
+
+// ingressStatus reports the causes in the status of an Ingress.
+func (a *analysis) ingressStatus(k object.Key, causes []report.Cause) {
+	for _, cause := range causes {
+		if as, own := code.Of(a.codes, code.Condition{Kind: object.Ingress, Type: cause.Type, Reason: cause.Reason}); own {
+			a.report(k, as.ID, cause.Path, "%s", cause.Message)
+		} else { // the reasons for backends and quotas are those of routes
+			a.conditionOf(object.HTTPRoute, k, cause.Path, condition.False(cause.Type, cause.Reason, cause.Message))
+		}
+	}
+}
+
+// lintExternalNames reports the settings that work only because the assumed Gateways allow external names. It
+// withdraws the permission, and compares the statuses.
+func (a *analysis) lintExternalNames() {
+	var deny, restore []object.Change
+	for _, k := range a.assumedParameters {
+		o := a.objects[k].(*configv1.GatewayParameters).DeepCopy()
+		o.Spec.Backends.AllowExternalNames = new(false)
+		deny, restore = append(deny, object.Change{Key: k, Object: o}), append(restore, object.Change{Key: k, Object: a.objects[k]})
+	}
+	if len(deny) == 0 || !a.mayUseExternalNames { // the comparison compiles every Ingress twice more
+		return
+	}
+	allowed := maps.Clone(a.statuses)
+	for _, s := range a.apply(deny).Statuses {
+		for _, cause := range s.Causes {
+			if s.Key.Kind == object.Ingress && verdictOf(cause) == Unsupported && !slices.Contains(allowed[s.Key].Causes, cause) {
+				a.report(s.Key, code.IngressExternalName, cause.Path, "the proxy must connect to an external name; set spec.backends.allowExternalNames to true in the GatewayParameters")
+			}
+		}
+	}
+	a.apply(restore)
+}
+
+// verdictOf returns the verdict for an Ingress that has only one cause.
+func verdictOf(c report.Cause) Verdict {
+	switch {
+	case c.Type == string(gatewayv1.RouteConditionAccepted), c.Reason == report.ReasonUnsupportedSetting:
+		return Unsupported
+	case c.Reason == report.ReasonBehaviorDiffers:
+		return Different
+	case c.Reason == string(gatewayv1.RouteReasonBackendNotFound), c.Reason == report.ReasonInvalidCertificate: // any controller has these faults
+	case c.Type == string(gatewayv1.RouteConditionResolvedRefs): // Aether rejects a backend that exists
+		return Unsupported
+	}
+	return Identical
+}
+
+// verdict returns the verdict for an Ingress and the fields that decide it.
+func (a *analysis) verdict(k object.Key) (Verdict, string) {
+	if a.rejected[k] {
+		return Unsupported, "the manifest is invalid"
+	}
+	for _, v := range []Verdict{Unsupported, Different} {
+		var fields []string
+		for _, cause := range a.statuses[k].Causes {
+			if field := shortField(cause); verdictOf(cause) == v && !slices.Contains(fields, field) {
+				fields = append(fields, field)
+			}
+		}
+		if len(fields) > 0 {
+			return v, report.Abbreviate(fields)
+		}
+	}
+	return Identical, ""
+}
+
+// shortField names the field of a cause. It names an annotation without its prefix.
+func shortField(c report.Cause) string {
+	if c.Type == string(gatewayv1.RouteConditionAccepted) {
+		return "not accepted (" + c.Reason + ")"
+	}
+	if name, isAnnotation := strings.CutPrefix(c.Path, annotationsPath+"["); isAnnotation {
+		return strings.TrimSuffix(name[strings.LastIndex(name, "/")+1:], "]")
+	}
+	return c.Path
+}
+
+// verdicts returns the entries of [Translation.Verdicts].
+func (a *analysis) verdicts() (list []Finding) {
+	counts := map[Verdict]int{}
+	for k, d := range a.documents {
+		if k.Kind != object.Ingress || !a.rejected[k] && !a.hasStatus(k) {
+			continue
+		}
+		v, why := a.verdict(k)
+		counts[v]++
+		list = append(list, d.locate(Finding{Code: code.IngressVerdict, Severity: code.Info, Verdict: v, Message: strings.TrimSuffix(string(v)+": "+why, ": ")}))
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	c := VerdictCounts{Identical: counts[Identical], Different: counts[Different], Unsupported: counts[Unsupported]}
+	return append(sortFindings(list), Finding{
+		Code: code.IngressSummary, Severity: code.Info, Ingresses: &c,
+		Message: fmt.Sprintf("Ingresses: %d %s, %d %s, %d %s", c.Identical, Identical, c.Different, Different, c.Unsupported, Unsupported),
+	})
+}
