@@ -78,7 +78,7 @@ nav:
           - guides/forward-auth.md
           - guides/rate-limit.md
           - guides/ingress-nginx.md
-          - guides/migrate.md
+          - guides/envoy-gateway.md
       - Mesh:
           - guides/mesh-access.md
           - guides/mesh-lockdown.md
@@ -121,12 +121,12 @@ nav:
           - reference/layer4.md
           - reference/ingress.md
           - reference/ingress-nginx.md
-          - reference/ingress-migrate.md
+          - reference/ingress-conversion.md
           - reference/http.md
           - reference/http3.md
           - reference/backends.md
           - reference/sessions.md
-          - reference/migration.md
+          - reference/equivalents.md
       - Policies and settings:
           - reference/authpolicy.md
           - reference/oidc.md

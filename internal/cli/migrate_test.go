@@ -13,7 +13,7 @@ import (
 
 func readMigrationGuide(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/reference/migration.md")
+	text, err := os.ReadFile("../../docs/reference/equivalents.md")
 	if err != nil {
 		t.Fatal(err)
 	}
