@@ -20,7 +20,7 @@ const (
 	agentGrace = 30 * time.Second
 )
 
-// Sweep maintains the condition of the pods on nodes where no agent runs, until ctx is done (ADR 0073). It
+// Sweep maintains the condition of the pods on nodes where no agent runs, until ctx is done (ADR 0046). It
 // never changes whether peers use mutual TLS. Only the leader runs it. agentNodes returns the nodes on which
 // an agent or its Envoy runs, or false while they are unknown.
 func (s *Service) Sweep(ctx context.Context, agentNodes func() (map[string]bool, bool)) error {

@@ -1,5 +1,5 @@
 // Package auth encodes the checks of an AuthPolicy as configuration for Envoy's HTTP filters, and for the auth
-// service of aether-proxy, which makes the checks that those filters cannot (ADR 0074). Package stage runs the
+// service of aether-proxy, which makes the checks that those filters cannot (ADR 0061). Package stage runs the
 // filters. No error contains a credential.
 package auth
 

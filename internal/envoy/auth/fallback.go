@@ -14,7 +14,7 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// This file encodes a login for proxies of version 0.2.0, which have no auth service (ADR 0074). Envoy's OAuth2
+// This file encodes a login for proxies of version 0.2.0, which have no auth service (ADR 0061). Envoy's OAuth2
 // filter runs the flow there, and passes the ID token to the JWT filter.
 
 const (

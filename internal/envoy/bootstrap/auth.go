@@ -34,7 +34,7 @@ func CallSocket(adminSocket string) string {
 	return filepath.Join(filepath.Dir(adminSocket), "call.sock")
 }
 
-// configureAuth connects Envoy and the auth service in both directions (ADR 0074).
+// configureAuth connects Envoy and the auth service in both directions (ADR 0061).
 func (c Config) configureAuth(m *bootstrapv3.Bootstrap) error {
 	var p wire.Packer
 	service, err := localServer(wire.AuthCluster, AuthSocket(c.XDSSocket))

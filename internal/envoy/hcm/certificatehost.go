@@ -87,7 +87,7 @@ end
 `
 
 // hostGuard returns the filter that applies [Certificates.Status], or nil if the chain needs none. It is part of
-// the filter chain, so that it changes together with the handshake and does not depend on routes (ADR 0077).
+// the filter chain, so that it changes together with the handshake and does not depend on routes (ADR 0043).
 func (c Certificates) hostGuard(p *wire.Packer) wire.Message {
 	table := fmt.Sprintf(`[""] = {"%d"}`, c.Status(VerifiedHost{}))
 	var refused []*predicate

@@ -16,7 +16,7 @@ import (
 )
 
 // TrustedProxies limits forwarding headers to some peers. A connection manager cannot check its peer, so the
-// listener must give all other peers one with [Config.Untrusted] (ADR 0077).
+// listener must give all other peers one with [Config.Untrusted] (ADR 0043).
 type TrustedProxies struct {
 	Restricted bool     // false leaves the decision to Config.TrustedHops
 	CIDRs      []string // the trusted peers

@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// TapLog is the name of the gRPC access log behind "aetherctl tap" (ADR 0084), and of the only custom tag of its
+// TapLog is the name of the gRPC access log behind "aetherctl tap" (ADR 0057), and of the only custom tag of its
 // entries. The tag has one line for each of TapFields.
 const TapLog = "tap"
 

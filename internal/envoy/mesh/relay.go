@@ -20,7 +20,7 @@ import (
 
 // A TCP stream to one of a pod's parsedPorts carries HTTP or the application's own TLS. Envoy can inspect only the
 // first bytes that a listener receives, so the inbound listener decrypts such a stream and passes it to the
-// pod's relay, a listener inside Envoy (ADR 0070). The caller's address and identity travel in filter state.
+// pod's relay, a listener inside Envoy (ADR 0047). The caller's address and identity travel in filter state.
 
 // The filter state from which the relay restores the addresses of a connection.
 const (

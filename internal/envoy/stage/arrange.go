@@ -26,7 +26,7 @@ func mayPause(filter wire.Message) bool {
 }
 
 // Arrange fits the named chains of several policies into the stages, so that they run in the given order and
-// each stage has at most one (ADR 0078). It joins chains and moves them between the stages from [Address] to
+// each stage has at most one (ADR 0060). It joins chains and moves them between the stages from [Address] to
 // [Limit]. It returns false if too many of them can pause a request.
 //
 // The chains of the other stages must be in the order of their stages, and must not pause a request.

@@ -22,7 +22,7 @@ const (
 )
 
 // NewWithFallback is like [New], except that proxies of version 0.2.0 run the fallback instead, because they have
-// no auth service (ADR 0074). One of the lists may be empty.
+// no auth service (ADR 0061). One of the lists may be empty.
 func NewWithFallback(s Stage, filters, fallback []wire.Message) (Chain, error) {
 	if slices.Equal(filters, fallback) {
 		return New(s, filters...)

@@ -14,7 +14,7 @@ import (
 )
 
 // Envoy connects to the application from the caller's address, so the replies would leave the pod. The return
-// path marks them, and a routing rule delivers marked packets locally (ADR 0070).
+// path marks them, and a routing rule delivers marked packets locally (ADR 0047).
 
 // returnMark marks those replies. It is also the number of their tracking zone and of their routing table.
 const returnMark = mesh.SocketMark + 1

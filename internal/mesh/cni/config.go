@@ -23,7 +23,7 @@ import (
 const Type = "aether-cni"
 
 // DropInType is the plugin's type in a drop-in file, and the name of a second copy of its binary. The cleanup
-// of a release without drop-in files deletes the first copy, but leaves the file. See ADR 0072.
+// of a release without drop-in files deletes the first copy, but leaves the file. See ADR 0048.
 const DropInType = Type + "-dropin"
 
 // DefaultSocket is the agent's socket on a node.

@@ -20,7 +20,7 @@ import (
 
 const (
 	// dropInFile is in a directory that is named after the network. libcni 1.3 appends it to the network's
-	// list, so it outlasts a rewrite of that list. See ADR 0072.
+	// list, so it outlasts a rewrite of that list. See ADR 0048.
 	dropInFile = "aether.conf"
 	// reloadFile exists from before a change of a drop-in file until the runtime has been notified.
 	reloadFile = ".aether-reload"

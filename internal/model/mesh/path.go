@@ -8,7 +8,7 @@ import (
 )
 
 // The mesh passes paths on unchanged, and applications decode and normalize them in different ways. An Allow
-// rule therefore matches one spelling of a path, and a Deny rule matches all of them (ADR 0080).
+// rule therefore matches one spelling of a path, and a Deny rule matches all of them (ADR 0053).
 
 // The parts of the regular expressions, which match a path without its query and ignore case.
 const (

@@ -1,5 +1,5 @@
 // Package authservice makes the checks of AuthPolicies that Envoy's own filters cannot: salted passwords, logins,
-// tokens whose keys are fetched, and forward authentication (ADR 0074).
+// tokens whose keys are fetched, and forward authentication (ADR 0061).
 //
 // Envoy calls it over a Unix socket with a request's headers and the name of an [auth.Check]. The service
 // keeps nothing but caches, and no error or overload allows a request.

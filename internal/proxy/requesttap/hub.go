@@ -1,5 +1,5 @@
 // Package requesttap makes Envoy stream single requests while "aetherctl tap" reads them, and keeps the latest that
-// match each reader's filter. Queries, headers and credentials never leave it. ADR 0084 explains the design.
+// match each reader's filter. Queries, headers and credentials never leave it. ADR 0057 explains the design.
 package requesttap
 
 import (

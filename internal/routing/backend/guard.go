@@ -11,7 +11,7 @@ import (
 )
 
 // Guard decides which addresses a proxy or agent may dial. Every address that a user can write passes
-// through it (ADR 0066).
+// through it (ADR 0015).
 type Guard int
 
 const (

@@ -21,7 +21,7 @@ type effective struct {
 // applied returns the settings that apply.
 func (e effective) applied() fieldSet { return e.Fields &^ e.omitted }
 
-// resolver finds the policies of one kind for one rule (ADR 0078).
+// resolver finds the policies of one kind for one rule (ADR 0060).
 type resolver struct {
 	*Policies
 	node   *incremental.Node
