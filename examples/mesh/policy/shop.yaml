@@ -9,8 +9,9 @@ metadata: {name: shop, namespace: mesh-example}
 spec:
   podSelector:
     matchLabels: {app: shop}
-  allow:
-  - from:
+  rules:
+  - action: Allow
+    from:
     - {namespace: mesh-example, serviceAccount: client}
     # To also allow all shared Gateways:
     # - {namespace: aether-system, serviceAccount: coxswain-shared-proxy}
