@@ -163,6 +163,7 @@ nav:
           - reference/state-directory.md
       - Security:
           - reference/control-plane-security.md
+          - reference/discovery-errors.md
           - reference/certificates.md
           - reference/rbac.md
       - Commands:
@@ -187,7 +188,6 @@ nav:
       - Development:
           - repository/CONTRIBUTING.md
           - repository/test/cluster/README.md
-          - contributing/test-evidence.md
           - contributing/benchmarks.md
           - contributing/releasing.md
           - contributing/manual.md
