@@ -21,6 +21,7 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/mesh"
@@ -344,7 +345,7 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 	wanted := func(f analyze.Finding) bool {
 		return !slices.ContainsFunc(a.ignore, func(id string) bool { return strings.EqualFold(id, string(f.Code)) })
 	}
-	list, verdicts := filter(result.Findings, wanted), filter(result.Verdicts, wanted)
+	list, verdicts := slice.Filter(result.Findings, wanted), slice.Filter(result.Verdicts, wanted)
 	if a.output == "json" {
 		if err := printJSON(out, append(append([]analyze.Finding{}, list...), verdicts...)); err != nil {
 			return err
@@ -356,9 +357,9 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 		for _, f := range verdicts {
 			fmt.Fprintln(out, printer.OneLine(formatVerdict(f)))
 		}
-		fmt.Fprintln(out, summary(list, len(filter(documents, isManifest))))
+		fmt.Fprintln(out, summary(list, len(slice.Filter(documents, isManifest))))
 	}
-	if n := len(filter(list, a.fails)); n > 0 {
+	if n := len(slice.Filter(list, a.fails)); n > 0 {
 		return checkError{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
@@ -178,7 +179,7 @@ func TestUnavailableOptionalKindDoesNotFailAnalysis(t *testing.T) {
 		"required kinds are forbidden": {false, http.StatusForbidden, 1, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			unavailable := filter(routing.Kinds(), func(d object.Descriptor) bool { return d.Optional == c.optional })
+			unavailable := slice.Filter(routing.Kinds(), func(d object.Descriptor) bool { return d.Optional == c.optional })
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if slices.ContainsFunc(unavailable, func(d object.Descriptor) bool { return d.Resource.Resource == path.Base(r.URL.Path) }) {
 					w.WriteHeader(c.response)

@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
@@ -56,7 +57,7 @@ func (c *collector) startCluster(ctx context.Context) error {
 				if apierrors.IsForbidden(err) {
 					err = &remote.PermissionError{Verb: "list", Resource: "pods"}
 				}
-				return filter(list, func(w workload) bool {
+				return slice.Filter(list, func(w workload) bool {
 					return w.Reason != string(mesh.NamespaceNotManaged) && w.Reason != string(mesh.SystemNamespace)
 				}), err
 			})

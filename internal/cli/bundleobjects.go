@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/cli/bundle"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
@@ -48,7 +49,7 @@ func (c *collector) objects(byKind map[object.Kind][]json.RawMessage) error {
 	}
 	var errs []error
 	for _, d := range routing.Kinds() {
-		items := filter(byKind[d.Kind], func(item json.RawMessage) bool { return isBundled(d.Kind, item, used) })
+		items := slice.Filter(byKind[d.Kind], func(item json.RawMessage) bool { return isBundled(d.Kind, item, used) })
 		if len(items) > 0 {
 			errs = append(errs, c.archive.AddObjects(objectsPart(d), items))
 		}

@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -63,15 +64,14 @@ func (c *collector) pods(ctx context.Context, name string) error {
 		return ctx.Err()
 	}
 	c.report(ctx, "events.json", func(warnings io.Writer) (any, error) { return c.events(ctx, list, warnings) })
-	slots := make(chan struct{}, parallelQueries)
-	for n := range chosen {
-		p := &chosen[n]
-		c.start(ctx, bundle.Name("pods", p.Namespace, p.Name), func(dir string) error {
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			return c.pod(ctx, dir, p)
+	c.start(ctx, "pods", func(string) error {
+		slice.ParallelMap(chosen, parallelQueries, func(p corev1.Pod) struct{} {
+			dir := bundle.Name("pods", p.Namespace, p.Name)
+			c.note(ctx, dir, c.pod(ctx, dir, &p))
+			return struct{}{}
 		})
-	}
+		return nil
+	})
 	return c.archive.AddReport(name, list)
 }
 

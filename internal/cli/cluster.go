@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 	"strconv"
-	"sync"
 	"time"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -127,21 +127,13 @@ func (i *instance) queryProxies(ctx context.Context) ([]proxyState, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := make([]proxyState, len(pods))
-	slots := make(chan struct{}, parallelQueries)
-	var queries sync.WaitGroup
-	for n, p := range pods {
-		slots <- struct{}{}
-		queries.Go(func() {
-			defer func() { <-slots }()
-			c := i.cluster.PodClient(p)
-			defer c.Close()
-			out[n].pod = p
-			out[n].err = c.Get(ctx, inspect.ReadyPath, &out[n].state)
-		})
-	}
-	queries.Wait()
-	return out, nil
+	return slice.ParallelMap(pods, parallelQueries, func(p remote.Pod) proxyState {
+		c := i.cluster.PodClient(p)
+		defer c.Close()
+		s := proxyState{pod: p}
+		s.err = c.Get(ctx, inspect.ReadyPath, &s.state)
+		return s
+	}), nil
 }
 
 // printProxyStates prints a table of proxy health, with durations measured up to now.

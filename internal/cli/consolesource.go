@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/cli/console"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
@@ -82,7 +83,7 @@ func (s *consoleSource) status(ctx context.Context) (console.Status, error) {
 
 // consoleProblems returns the problems that neither a status nor the list of proxies shows.
 func consoleProblems(f findings) (list []console.Problem) {
-	for _, p := range filter(f.problems, func(p problem) bool { return p.Severity != ignored }) {
+	for _, p := range slice.Filter(f.problems, func(p problem) bool { return p.Severity != ignored }) {
 		list = append(list, console.Problem{
 			Warning: p.Severity == warning, Title: "the controller reports a problem", Object: p.Object, File: p.File, Path: p.Path, Message: p.Message,
 			Fix: `Remove the cause that the message names. The controller's log has details, and "aetherctl get processes" locates it.`,
@@ -200,5 +201,5 @@ func unreadyServices(ctx context.Context, cluster *remote.Installation, namespac
 		name := s.Labels[discoveryv1.LabelServiceName]
 		ready[name] = ready[name] || slices.ContainsFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) })
 	}
-	return filter(slices.Sorted(maps.Keys(ready)), func(name string) bool { return !ready[name] }), err
+	return slice.Filter(slices.Sorted(maps.Keys(ready)), func(name string) bool { return !ready[name] }), err
 }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/validation"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/spelling"
@@ -60,7 +61,7 @@ func (i *instance) findings(ctx context.Context) (findings, error) {
 	if err := i.controller.Get(ctx, inspect.ProxiesPath, &f.proxies); err != nil {
 		return f, err
 	}
-	f.lagging = filter(f.proxies, func(p fleet.Proxy) bool { return p.Laggard != "" })
+	f.lagging = slice.Filter(f.proxies, func(p fleet.Proxy) bool { return p.Laggard != "" })
 	var err error
 	f.replicas, err = i.replicas(ctx)
 	f.addReplicaProblems(ctx, i)
@@ -196,16 +197,12 @@ func (f findings) pick(q query) (findings, error) {
 		settled: f.settled,
 		parents: f.parents,
 		cluster: f.cluster,
-		docs:    filter(f.docs, func(d inspect.StatusDocument) bool { return q.matches(printer.ObjectName(d)) }),
-		idle:    filter(f.idle, q.matches),
-		problems: filter(f.problems, func(p problem) bool {
+		docs:    slice.Filter(f.docs, func(d inspect.StatusDocument) bool { return q.matches(printer.ObjectName(d)) }),
+		idle:    slice.Filter(f.idle, q.matches),
+		problems: slice.Filter(f.problems, func(p problem) bool {
 			return p.Severity != ignored && (p.Object == "" || slices.ContainsFunc(p.concerns(), q.matches))
 		}),
 	}, nil
-}
-
-func filter[T any](list []T, is func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return !is(v) })
 }
 
 // maxListed limits the number of names listed in one message.

@@ -10,6 +10,7 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -78,7 +79,7 @@ func silentReplicas(replicas []fleet.Replica) []string {
 func replicaLines(replicas []fleet.Replica, proxies []fleet.Proxy) []string {
 	var lines []string
 	for _, r := range replicas {
-		served := filter(proxies, func(p fleet.Proxy) bool { return p.Connected && p.Replica == r.Name })
+		served := slice.Filter(proxies, func(p fleet.Proxy) bool { return p.Connected && p.Replica == r.Name })
 		switch {
 		case r.Connected:
 			lines = append(lines, r.Name+": serves "+printer.Plural(len(served), "client"))

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -132,7 +133,7 @@ type statusEntry struct {
 // withWarnings returns each status with the warnings that concern its object.
 func (f findings) withWarnings() []statusEntry {
 	warnings := map[string][]problem{}
-	for _, p := range filter(f.problems, func(p problem) bool { return p.Severity == warning }) {
+	for _, p := range slice.Filter(f.problems, func(p problem) bool { return p.Severity == warning }) {
 		objects := p.concerns()
 		p.Affects = nil // a selector can affect thousands of routes
 		for _, o := range objects {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -21,7 +22,7 @@ func (f findings) withIngressNotes() findings {
 		}
 	}
 	isIngress := func(name string) bool { return strings.HasPrefix(name, string(object.Ingress)+"/") }
-	for _, name := range filter(f.idle, isIngress) {
+	for _, name := range slice.Filter(f.idle, isIngress) {
 		note(name, printer.NoEffectReason(name, nil))
 	}
 	f.idle = slices.DeleteFunc(slices.Clone(f.idle), isIngress)

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/mesh"
@@ -116,7 +117,7 @@ func (i *instance) portNotes(ctx context.Context, s *corev1.Service) (notes []st
 func alternatives(missing string, names []string) string {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	_, name, _ := strings.Cut(missing, "/")
-	if elsewhere := filter(names, func(n string) bool { return strings.HasSuffix(n, "/"+name) }); len(elsewhere) > 0 {
+	if elsewhere := slice.Filter(names, func(n string) bool { return strings.HasSuffix(n, "/"+name) }); len(elsewhere) > 0 {
 		return "; did you mean " + strings.Join(abridge.List(elsewhere, maxListed), " or ") + "?"
 	}
 	if nearest, found := spelling.Nearest(missing, names); found {

@@ -13,6 +13,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/podpolicy"
@@ -31,7 +32,7 @@ func (all podPolicies) add(o object.Object, status configv1.AccessPolicyStatus) 
 }
 
 func (all podPolicies) selecting(pod *corev1.Pod) []podpolicy.Policy {
-	return filter(all[pod.Namespace], func(p podpolicy.Policy) bool { return p.Selects(pod.Labels) })
+	return slice.Filter(all[pod.Namespace], func(p podpolicy.Policy) bool { return p.Selects(pod.Labels) })
 }
 
 // readPolicies adds the AccessPolicies and EgressPolicies to the view.

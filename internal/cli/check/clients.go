@@ -11,6 +11,7 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/identity/attest/tokenreview"
 	"aether.io/aether/internal/identity/svid"
@@ -31,7 +32,7 @@ func (p *pod) flag(name string) string { return remote.FlagValue(p.container(), 
 // token returns the projection that provides the file of --discovery-sa-token-path, or nil.
 func (p *pod) token() *corev1.ServiceAccountTokenProjection {
 	for _, mount := range p.container().VolumeMounts {
-		for _, volume := range filter(p.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.Projected != nil }) {
+		for _, volume := range slice.Filter(p.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.Projected != nil }) {
 			for _, source := range volume.Projected.Sources {
 				if t := source.ServiceAccountToken; t != nil && path.Join(mount.MountPath, t.Path) == p.flag("--discovery-sa-token-path") {
 					return t

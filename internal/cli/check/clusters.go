@@ -6,20 +6,21 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 )
 
 // etcdRegistrars returns the registrar pods that use the registry backend etcd.
 func (f *facts) etcdRegistrars() []*pod {
-	return filter(f.clientsOf(registrarRole), func(p *pod) bool {
+	return slice.Filter(f.clientsOf(registrarRole), func(p *pod) bool {
 		return len(p.Spec.Containers) > 0 && remote.FlagValue(&p.Spec.Containers[0], "--registry-backend") == "etcd"
 	})
 }
 
 // queryRegistrars asks each replica, because each has its own connection to etcd.
 func (g *gatherer) queryRegistrars(ctx context.Context) {
-	g.registries = each(filter(g.etcdRegistrars(), func(p *pod) bool { return p.running }), func(p *pod) (out fact[registry]) {
+	g.registries = each(slice.Filter(g.etcdRegistrars(), func(p *pod) bool { return p.running }), func(p *pod) (out fact[registry]) {
 		c := g.connect(remote.SummarizePod(&p.Pod), remote.InspectPort)
 		defer c.Close()
 		limited, cancel := context.WithTimeout(ctx, queryTimeout)

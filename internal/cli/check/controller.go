@@ -7,6 +7,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 )
 
 func checkInstallation(f *facts, v *verdict) {
@@ -45,7 +46,7 @@ func severity(replicas []*pod) Result {
 
 // checkControllerPods finds the reasons why a controller process does not run.
 func checkControllerPods(f *facts, v *verdict) {
-	for _, p := range filter(f.controllers, func(p *pod) bool { return !p.running }) {
+	for _, p := range slice.Filter(f.controllers, func(p *pod) bool { return !p.running }) {
 		why, fix := f.whyUnready(p)
 		v.add(severity(f.controllers), "%s", why).about(p.String()).fix("%s", fix)
 	}
@@ -65,11 +66,11 @@ func checkControllerPods(f *facts, v *verdict) {
 
 // checkReplicas reports the readiness checks of the running replicas.
 func checkReplicas(f *facts, v *verdict) {
-	running := filter(f.controllers, func(p *pod) bool { return p.running })
+	running := slice.Filter(f.controllers, func(p *pod) bool { return p.running })
 	if len(running) == 0 {
 		v.fail("no controller is running").causedBy(controllerPods)
 	}
-	for _, p := range filter(running, func(p *pod) bool { return !p.ready }) {
+	for _, p := range slice.Filter(running, func(p *pod) bool { return !p.ready }) {
 		why, fix := f.whyUnready(p)
 		var causes []string
 		switch failed := p.failedChecks(); {
@@ -103,7 +104,7 @@ func checkRoster(f *facts, v *verdict) {
 	for _, p := range f.controllers {
 		ready[p.Name] = p.ready
 	}
-	for _, p := range filter(f.controllers, func(p *pod) bool { return p.ready && p.view != nil }) {
+	for _, p := range slice.Filter(f.controllers, func(p *pod) bool { return p.ready && p.view != nil }) {
 		for _, r := range p.view.replicas {
 			if ready[r.Name] && !r.Connected && r.Error != "" {
 				v.warn("receives no reports from replica %s: %s", r.Name, r.Error).about(p.String()).

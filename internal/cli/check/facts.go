@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
@@ -152,7 +153,7 @@ func (p *pod) failedChecks() []fleet.Check {
 	case p.connected():
 		all = p.seen.Status.Checks
 	}
-	return filter(all, func(c fleet.Check) bool { return c.State == fleet.CheckFailed && c.Name != fleet.CheckTelemetry })
+	return slice.Filter(all, func(c fleet.Check) bool { return c.State == fleet.CheckFailed && c.Name != fleet.CheckTelemetry })
 }
 
 // reports returns the first error of the pod that contains one of the texts, or "".
@@ -167,7 +168,7 @@ func (p *pod) reports(texts ...string) string {
 
 // clientsOf returns the client pods that have one of the roles.
 func (f *facts) clientsOf(roles ...string) []*pod {
-	return filter(f.clients.value, func(p *pod) bool { return slices.Contains(roles, p.role()) })
+	return slice.Filter(f.clients.value, func(p *pod) bool { return slices.Contains(roles, p.role()) })
 }
 
 // event returns the newest warning about an object that has one of the reasons, or "".
@@ -178,8 +179,4 @@ func (f *facts) event(object metav1.Object, reasons ...string) string {
 		}
 	}
 	return ""
-}
-
-func filter[T any](list []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(item T) bool { return !keep(item) })
 }

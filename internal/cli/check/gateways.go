@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/routing/infra"
 )
 
@@ -35,7 +36,7 @@ func checkGatewayClass(f *facts, v *verdict) {
 		return
 	}
 	var names []string
-	for _, c := range filter(f.classes.value, func(c gatewayv1.GatewayClass) bool { return f.serves(c.Name) }) {
+	for _, c := range slice.Filter(f.classes.value, func(c gatewayv1.GatewayClass) bool { return f.serves(c.Name) }) {
 		name := "GatewayClass " + c.Name
 		switch accepted := meta.FindStatusCondition(c.Status.Conditions, string(gatewayv1.GatewayClassConditionStatusAccepted)); {
 		case c.Spec.ControllerName != ControllerName:
@@ -68,7 +69,7 @@ func lacksAddress(s corev1.Service) bool {
 func checkLoadBalancers(f *facts, v *verdict) {
 	const fix = "install a load balancer provider or fix its error (docs/operations/platforms.md), or choose another Service type in GatewayParameters"
 	v.known(f.balancers.err)
-	for _, s := range filter(f.balancers.value, lacksAddress) {
+	for _, s := range slice.Filter(f.balancers.value, lacksAddress) {
 		name := "Service " + s.Namespace + "/" + s.Name + " of Gateway " + s.Annotations[infra.GatewayAnnotation]
 		switch event := f.event(&s, "SyncLoadBalancerFailed", "AllocationFailed", "FailedBuildModel", "FailedDeployModel"); {
 		case event != "":
@@ -79,7 +80,7 @@ func checkLoadBalancers(f *facts, v *verdict) {
 			v.fail("has no load balancer address").about(name).fix(fix)
 		}
 	}
-	if n := len(filter(f.balancers.value, isLoadBalancer)); n > 0 {
+	if n := len(slice.Filter(f.balancers.value, isLoadBalancer)); n > 0 {
 		v.ok("%s with an address", printer.Plural(n, "LoadBalancer Service"))
 	} else {
 		v.notApplicable("no Gateway has a LoadBalancer Service")

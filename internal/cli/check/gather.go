@@ -17,6 +17,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -160,16 +161,5 @@ func concurrently(ctx context.Context, steps ...func(context.Context)) {
 
 // each maps the items through f, with at most parallelRequests calls at a time.
 func each[In, Out any](items []In, f func(In) Out) []Out {
-	out := make([]Out, len(items))
-	slots := make(chan struct{}, parallelRequests)
-	var all sync.WaitGroup
-	for n, item := range items {
-		slots <- struct{}{}
-		all.Go(func() {
-			defer func() { <-slots }()
-			out[n] = f(item)
-		})
-	}
-	all.Wait()
-	return out
+	return slice.ParallelMap(items, parallelRequests, f)
 }

@@ -14,6 +14,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/identity/ca"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/deny"
@@ -90,7 +91,7 @@ func (g *gatherer) referencedSecrets(ctx context.Context) ([]object.Key, error) 
 			keys = append(keys, credential.OfListenerSet(&set)...)
 		}
 	}
-	keys = filter(keys, func(k object.Key) bool { return k.Kind == object.Secret })
+	keys = slice.Filter(keys, func(k object.Key) bool { return k.Kind == object.Secret })
 	slices.SortFunc(keys, func(a, b object.Key) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})

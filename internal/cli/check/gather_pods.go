@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/controller/provision/workload"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
@@ -76,7 +77,7 @@ func (g *gatherer) queryPods(ctx context.Context) {
 	for _, p := range g.clients.value {
 		p.seen = seen[p.UID]
 	}
-	suspects := sample(filter(g.clients.value, func(p *pod) bool {
+	suspects := sample(slice.Filter(g.clients.value, func(p *pod) bool {
 		return p.running && (!p.ready || !p.connected() && p.role() != registrarRole) // the controllers do not list registrars
 	}))
 	for _, p := range suspects[min(len(suspects), maxQueried):] {
@@ -164,7 +165,7 @@ func (g *gatherer) gatherEvents(ctx context.Context) {
 			add(p.Namespace)
 		}
 	}
-	for _, s := range filter(g.balancers.value, lacksAddress) {
+	for _, s := range slice.Filter(g.balancers.value, lacksAddress) {
 		add(s.Namespace)
 	}
 	g.events = concat(each(namespaces, func(namespace string) fact[[]corev1.Event] {
@@ -186,7 +187,7 @@ func (g *gatherer) gatherManagedPods(ctx context.Context) {
 		return
 	}
 	policy := mesh.Policy{ReleaseNamespace: g.namespace, Watched: g.watched, ExcludedRuntimeClasses: g.excludedRuntimeClasses}
-	managed := filter(g.namespaces.value, func(n corev1.Namespace) bool { return policy.ExcludeNamespace(n.Name, n.Labels) == "" })
+	managed := slice.Filter(g.namespaces.value, func(n corev1.Namespace) bool { return policy.ExcludeNamespace(n.Name, n.Labels) == "" })
 	g.managedPods = concat(each(managed, func(n corev1.Namespace) (out fact[[]managedPod]) {
 		out.err = orTimeout(ctx, g.cluster.VisitPods(ctx, n.Name, func(p *corev1.Pod) {
 			if p.Spec.NodeName == "" || p.DeletionTimestamp != nil || policy.ExcludeInManagedNamespace(p) != "" {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -22,7 +23,7 @@ const (
 func checkRegistrar(f *facts, v *verdict) {
 	f.clientsKnown(v)
 	pods := f.clientsOf(registrarRole)
-	for _, p := range filter(pods, func(p *pod) bool { return !p.ready }) {
+	for _, p := range slice.Filter(pods, func(p *pod) bool { return !p.ready }) {
 		why, fix := f.whyUnready(p)
 		causes := []string{trustBundle}
 		if p.running {

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -52,7 +53,7 @@ func checkNetworkPolicies(f *facts, v *verdict) {
 		peers["egress"] = append(peers["egress"], meshPeers{n, pods[n.Name]})
 	}
 	for _, n := range f.namespaces.value {
-		open := filter(rules[n.Name], networkRule.allowsMeshPort)
+		open := slice.Filter(rules[n.Name], networkRule.allowsMeshPort)
 		for _, r := range rules[n.Name] {
 			if !r.allowsMeshPort() && r.allowsApplicationPort() && r.isIneffective(open, pods[n.Name], peers[r.field]) {
 				v.warn("spec.%s[%d].ports omits TCP port %d, which carries all traffic to meshed pods", r.field, r.index, mesh.InboundPort).

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -31,7 +32,7 @@ func withoutAgent(n corev1.Node) string {
 
 // agentNodes returns the nodes that get an agent by default.
 func (f *facts) agentNodes() []corev1.Node {
-	return filter(f.nodes.value, func(n corev1.Node) bool { return withoutAgent(n) == "" })
+	return slice.Filter(f.nodes.value, func(n corev1.Node) bool { return withoutAgent(n) == "" })
 }
 
 // checkNodes checks the requirements that Node objects show. Kernel modules and CNI directories become

@@ -8,6 +8,7 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"aether.io/aether/internal/cli/slice"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/object"
@@ -53,7 +54,7 @@ func releasePermissions(s settings) []permission {
 	}
 	out := slices.Concat(clusterPermissions(s), ownNamespacePermissions(s), watchedPermissions(s, scope))
 	// The watched namespaces bind the same ClusterRoles, so one permission stands for each binding.
-	for _, namespace := range filter(s.watched, func(n string) bool { return n != s.namespace }) {
+	for _, namespace := range slice.Filter(s.watched, func(n string) bool { return n != s.namespace }) {
 		out = append(out, permission{s.account, namespace, "list", "gateways.gateway.networking.k8s.io", ""})
 		if s.mesh {
 			out = append(out, permission{svid.RegistrarAccount, namespace, "list", "pods", ""})
@@ -226,12 +227,12 @@ func (f *facts) absentNamespace(name string) bool {
 func checkRBAC(f *facts, v *verdict) {
 	v.known(f.missing.err)
 	for _, account := range []string{f.account, svid.RegistrarAccount} {
-		missing := filter(f.missing.value, func(p permission) bool { return p.account == account && !f.absentNamespace(p.namespace) })
+		missing := slice.Filter(f.missing.value, func(p permission) bool { return p.account == account && !f.absentNamespace(p.namespace) })
 		if len(missing) > 0 {
 			v.fail("%s may not %s", f.qualified("ServiceAccount", account), describe(missing)).fix("%s to restore its roles and bindings", f.reapply())
 		}
 	}
-	for _, namespace := range filter(f.watched, f.absentNamespace) {
+	for _, namespace := range slice.Filter(f.watched, f.absentNamespace) {
 		v.warn("is in watchNamespaces but does not exist").about("Namespace "+namespace).
 			fix("remove it from watchNamespaces, or create it and %s", f.reapply())
 	}

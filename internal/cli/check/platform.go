@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"aether.io/aether/internal/cli/slice"
 )
 
 const platformPage = "docs/reference/mesh-platforms.md"
@@ -66,7 +68,7 @@ func checkPlatform(f *facts, v *verdict) {
 	}
 	var names []string
 	nodes := f.agentNodes()
-	for _, p := range filter(platforms(), func(p platform) bool { return slices.ContainsFunc(nodes, p.runs) }) {
+	for _, p := range slice.Filter(platforms(), func(p platform) bool { return slices.ContainsFunc(nodes, p.runs) }) {
 		if names = append(names, p.name); p.result != OK {
 			v.add(p.result, "%s %s", p.name, p.problem).fix("%s", p.fix)
 		}

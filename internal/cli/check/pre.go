@@ -1,6 +1,9 @@
 package check
 
-import "aether.io/aether/internal/model/mesh"
+import (
+	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/model/mesh"
+)
 
 const (
 	helmNamespaceAnnotation = "meta.helm.sh/release-namespace"
@@ -30,7 +33,7 @@ func checkConflicts(f *facts, v *verdict) {
 	if n := f.findNamespace(f.namespace); n != nil && n.DeletionTimestamp != nil {
 		v.fail("Namespace %s is being deleted", n.Name).fix("wait until it is gone")
 	}
-	for _, name := range filter(f.watched, func(n string) bool { return n != f.namespace && f.absentNamespace(n) }) {
+	for _, name := range slice.Filter(f.watched, func(n string) bool { return n != f.namespace && f.absentNamespace(n) }) {
 		v.fail("is in --watch-namespaces but does not exist").about("Namespace " + name).fix("create it, because the chart adds a RoleBinding to it")
 	}
 	for _, o := range f.leftovers.value {

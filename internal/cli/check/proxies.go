@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/fleet"
 )
@@ -15,7 +16,7 @@ func (p *pod) works() bool {
 	if h := p.health.value; h != nil && h.State != "" {
 		return p.ready && h.State == health.Ready
 	}
-	return p.ready && len(filter(p.failedChecks(), func(c fleet.Check) bool { return c.Name != health.CheckConfiguration })) == 0
+	return p.ready && len(slice.Filter(p.failedChecks(), func(c fleet.Check) bool { return c.Name != health.CheckConfiguration })) == 0
 }
 
 // checkProxies lists every proxy and agent that is not Ready. It is never skipped for an earlier failure,

@@ -32,6 +32,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/cluster/apiserver"
@@ -233,7 +234,7 @@ func (r rig) controller(name, ip string, flags ...string) (stop func()) {
 		r.write(name+"/webhook/"+key, value)
 	}
 	env := []string{"POD_NAME=" + name}
-	for _, e := range filter(p.Spec.Containers[0].Env, func(e corev1.EnvVar) bool { return strings.HasPrefix(e.Name, "COXSWAIN_") }) {
+	for _, e := range slice.Filter(p.Spec.Containers[0].Env, func(e corev1.EnvVar) bool { return strings.HasPrefix(e.Name, "COXSWAIN_") }) {
 		env = append(env, e.Name+"="+e.Value)
 	}
 	inspectPort, healthAddress := r.port(), ip+":"+r.port()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/identity/ca"
 )
@@ -26,7 +27,7 @@ func checkRotation(f *facts, v *verdict) {
 	if !slices.ContainsFunc(views, func(view *controllerView) bool { return view.rotation != nil }) {
 		v.notApplicable("this version of the controller does not rotate the CA")
 	}
-	for _, view := range filter(views, func(view *controllerView) bool { return view.rotation != nil }) {
+	for _, view := range slice.Filter(views, func(view *controllerView) bool { return view.rotation != nil }) {
 		checkStep(view.rotation, f.now, v)
 	}
 }
@@ -46,7 +47,7 @@ func checkStep(s *rotation.Status, now time.Time, v *verdict) {
 		v.fail("step %s has passed its deadline, %s", s.Step, timestamp(s.Deadline)).
 			fix(`only the leader advances a rotation: run "aetherctl status" and read the controller's log`).causedBy(rbac)
 	}
-	for _, wait := range filter(s.WaitingFor, func(w rotation.Wait) bool { return w.Until.IsZero() }) {
+	for _, wait := range slice.Filter(s.WaitingFor, func(w rotation.Wait) bool { return w.Until.IsZero() }) {
 		switch {
 		case overdue:
 			v.fail("%s, and blocks step %s beyond its deadline, %s", wait.Reason, s.Step, timestamp(s.Deadline)).about(wait.Kind + " " + wait.Name).fix(fix)

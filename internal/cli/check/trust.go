@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/slice"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/routing/infra"
@@ -39,11 +40,11 @@ func checkCASecret(f *facts, v *verdict) {
 func (f *facts) requiredRoots() []string {
 	var roots []string
 	answered := false
-	for _, p := range filter(f.controllers, func(p *pod) bool { return p.ready && p.view != nil }) {
+	for _, p := range slice.Filter(f.controllers, func(p *pod) bool { return p.ready && p.view != nil }) {
 		if !answered {
 			roots, answered = p.view.identity.Roots, true
 		}
-		roots = filter(roots, func(root string) bool { return slices.Contains(p.view.identity.Roots, root) })
+		roots = slice.Filter(roots, func(root string) bool { return slices.Contains(p.view.identity.Roots, root) })
 	}
 	if a := f.ca.value; len(roots) == 0 && a != nil && a.invalid == nil {
 		return svid.NewBundle(a.chain[len(a.chain)-1]).Fingerprints()

@@ -15,6 +15,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/charts/crds"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/gatewayapi"
@@ -37,7 +38,7 @@ func customKinds() []object.Descriptor {
 }
 
 func kindsOf(group string) []object.Descriptor {
-	return filter(routing.Kinds(), func(d object.Descriptor) bool { return d.Resource.Group == group })
+	return slice.Filter(routing.Kinds(), func(d object.Descriptor) bool { return d.Resource.Group == group })
 }
 
 func crdName(d object.Descriptor) string { return d.Resource.GroupResource().String() }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
 )
@@ -32,7 +33,7 @@ func egressRules(seen []observe.Outside, n notes) []configv1.EgressRule {
 	names := map[netip.Addr][]string{} // one replica may have used a cached answer
 	for _, o := range seen {
 		if !o.Denied {
-			names[o.Address.Addr()] = append(names[o.Address.Addr()], slices.DeleteFunc(slices.Clone(o.Names), func(name string) bool { return !isHostname(name) })...)
+			names[o.Address.Addr()] = append(names[o.Address.Addr()], slice.Filter(o.Names, isHostname)...)
 		}
 	}
 	var list []observe.Outside

@@ -5,7 +5,8 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"sync"
+
+	"aether.io/aether/internal/cli/slice"
 )
 
 // On a cluster each connection is a port-forward, so their number is at most the sum of these limits.
@@ -47,19 +48,14 @@ func (p *Pool[S]) All() iter.Seq2[string, S] {
 // Poll calls read for each source, in parallel. It returns an error only if there are sources and all of them fail.
 func (p *Pool[S]) Poll(read func(S) error) error {
 	names := p.names()
-	errs, slots := make([]error, len(names)), make(chan struct{}, parallelReads)
-	var reads sync.WaitGroup
-	for n, name := range names {
+	kept := names[:min(len(names), keptConnections)]
+	errs := slice.ParallelMap(names, parallelReads, func(name string) error {
 		s := p.byName[name]
-		slots <- struct{}{}
-		reads.Go(func() {
-			defer func() { <-slots }()
-			if errs[n] = read(s); n >= keptConnections {
-				s.Close()
-			}
-		})
-	}
-	reads.Wait()
+		if !slices.Contains(kept, name) {
+			defer s.Close()
+		}
+		return read(s)
+	})
 	if len(names) == 0 || slices.Contains(errs, nil) {
 		return nil
 	}
