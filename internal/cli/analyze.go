@@ -19,9 +19,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/mesh"
@@ -122,8 +124,8 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 	}
 	s := cmd.Flags()
 	s.BoolVarP(&a.all, "all", "A", false, "analyze all namespaces of a cluster instead of files")
-	s.StringVar(&a.at.kubeconfig, "kubeconfig", "", "with -A: path to the kubeconfig file (default: same as kubectl)")
-	s.StringVar(&a.at.context, "context", "", "with -A: kubeconfig context to use (default: the current context)")
+	s.StringVar(&a.at.Kubeconfig, "kubeconfig", "", "with -A: path to the kubeconfig file (default: same as kubectl)")
+	s.StringVar(&a.at.Context, "context", "", "with -A: kubeconfig context to use (default: the current context)")
 	s.BoolVar(&a.c.Complete, "complete", false, "treat the manifests as complete, so that a reference to a missing object is an error")
 	s.BoolVar(&a.c.Standalone, "standalone", false, "apply the rules of \"aetherctl standalone\": listener ports are bound directly and Service selectors match nothing")
 	s.Uint32Var(&a.c.PortOffset, "port-offset", 0, "with --standalone: offset added to every listener port")
@@ -221,14 +223,14 @@ func (a *analysis) foreignObjects(ctx context.Context, cluster *remote.Installat
 
 // cluster lists the objects in a cluster. It writes warnings to stderr.
 func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io.Writer) ([]analyze.Document, error) {
-	a.at.release = a.c.ReleaseNamespace
-	i, err := a.at.dialCluster()
+	a.at.ReleaseNamespace = a.c.ReleaseNamespace
+	i, err := a.at.DialCluster()
 	if err != nil {
 		return nil, err
 	}
-	defer i.controller.Close()
+	defer i.Close()
 	a.c.Live, a.c.Unlisted = true, map[object.Kind]string{}
-	listings, err := i.cluster.ListKinds(ctx)
+	listings, err := i.Cluster.ListKinds(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -250,19 +252,19 @@ func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io
 	if a.withoutAether { // there is no controller to ask
 		return out, nil
 	}
-	others, err := a.foreignObjects(ctx, i.cluster)
+	others, err := a.foreignObjects(ctx, i.Cluster)
 	if err != nil {
 		return nil, err
 	}
 	out = append(out, others...)
-	a.readSettings(ctx, i.cluster, stderr)
-	out = append(out, a.pods(ctx, i.cluster, out)...)
+	a.readSettings(ctx, i.Cluster, stderr)
+	out = append(out, a.pods(ctx, i.Cluster, out)...)
 	if a.c.SystemKnown {
 		return out, nil
 	}
 	var live inspect.Config
-	if err := i.controller.Get(ctx, inspect.ConfigPath, &live); err != nil {
-		fmt.Fprintf(stderr, "aetherctl: cannot read the controller's telemetry settings, assuming the defaults: %v\n", i.explain(err))
+	if err := i.Controller.Get(ctx, inspect.ConfigPath, &live); err != nil {
+		fmt.Fprintf(stderr, "aetherctl: cannot read the controller's telemetry settings, assuming the defaults: %v\n", i.Explain(err))
 		return out, nil
 	}
 	a.c.System, a.c.SystemKnown = live.System.Model(), true
@@ -405,4 +407,12 @@ func summary(list []analyze.Finding, documents int) string {
 	}
 	return fmt.Sprintf("%s analyzed: %s, %s, %d info", printer.Plural(documents, "document"),
 		printer.Plural(count[code.Error], "error"), printer.Plural(count[code.Warning], "warning"), count[code.Info])
+}
+
+// standaloneAnalysis returns the options with which an analysis agrees with a standalone instance.
+func standaloneAnalysis(i *instance.Instance) *analysis {
+	return &analysis{c: analyze.Config{
+		Standalone: true, Complete: true, PortOffset: uint32(i.Settings.PortOffset), ReleaseNamespace: standalone.ReleaseNamespace,
+		Assumed: analyze.Assumption{Disabled: true},
+	}}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
@@ -136,7 +137,7 @@ func TestAnalyzeReadsWhetherTheMeshIsEnabled(t *testing.T) {
 			fmt.Fprintf(w, `{"kind":"PodList","apiVersion":"v1","items":[%s]}`, strings.Join(c.pods, ","))
 		}))
 		t.Cleanup(server.Close)
-		installation, err := (&target{kubeconfig: kubeconfig(t, server)}).installation()
+		installation, err := (instance.Selector{Kubeconfig: kubeconfig(t, server)}).Installation()
 		if err != nil {
 			t.Fatal(err)
 		}

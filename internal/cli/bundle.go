@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"aether.io/aether/internal/cli/bundle"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/abridge"
 )
@@ -26,7 +27,8 @@ type bundleOptions struct {
 }
 
 func bundleCommand(env Environment) *cobra.Command {
-	o := bundleOptions{target: target{env: env, qps: -1, forBundle: true}, timeout: duration(time.Minute)} // parallelQueries limits the load
+	selector := instance.Selector{QPS: -1, ForBundle: true} // the collector limits its parallel requests
+	o := bundleOptions{target: target{Selector: selector, env: env}, timeout: duration(time.Minute)}
 	cmd := &cobra.Command{
 		Use:   "bundle",
 		Short: "Write an archive for a bug report, without keys, tokens or passwords",
@@ -77,8 +79,8 @@ func (o *bundleOptions) validate() (int, error) {
 	case o.file == "-":
 		return 0, errors.New("-f needs a file name: the archive cannot go to standard output")
 	}
-	if o.release != "" {
-		if err := checkNamespace(o.release); err != nil {
+	if o.ReleaseNamespace != "" {
+		if err := instance.CheckNamespace(o.ReleaseNamespace); err != nil {
 			return 0, fmt.Errorf("--release-namespace: %w", err)
 		}
 	}
@@ -95,12 +97,12 @@ func (o *bundleOptions) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	i, err := o.dial()
-	if errors.Is(err, errNoInstance) {
+	if errors.Is(err, instance.ErrNoInstance) {
 		return errors.New("no standalone instance is running, and no kubeconfig found: select a stopped instance with --dir or --state-dir, or a cluster with --kubeconfig")
 	} else if err != nil {
 		return err
 	}
-	defer i.controller.Close()
+	defer i.Close()
 	c := &collector{options: o, instance: i, archive: bundle.New(), maxBytes: int64(maxBytes)}
 	if err := c.run(ctx); err != nil {
 		return err
@@ -139,7 +141,7 @@ func printBundle(w io.Writer, file string, index bundle.Index) {
 	for n, reason := range reasons {
 		reasons[n] = strings.Join(abridge.List(names[reason], 2), ", ") + ": " + reason
 	}
-	for _, line := range abridge.List(reasons, maxListed) {
+	for _, line := range abridge.List(reasons, printer.MaxListed) {
 		fmt.Fprintln(w, "  "+printer.OneLine(line))
 	}
 	fmt.Fprintln(w, "\nCredentials are masked. Names, hostnames, paths and IP addresses remain: read the archive before you publish it.")

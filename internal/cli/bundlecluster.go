@@ -24,8 +24,8 @@ import (
 
 // startCluster collects the parts that come from the API server. It fails if the API server does not answer.
 func (c *collector) startCluster(ctx context.Context) error {
-	cluster := c.instance.cluster
-	config, err := c.options.remoteConfig()
+	cluster := c.instance.Cluster
+	config, err := c.options.RemoteConfig()
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func credentialsOf(config *rest.Config) []string {
 }
 
 func (c *collector) clusterObjects(ctx context.Context) error {
-	listings, err := c.instance.cluster.ListKinds(ctx)
+	listings, err := c.instance.Cluster.ListKinds(ctx)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"aether.io/aether/internal/cli/bundle"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/version"
@@ -22,7 +23,7 @@ import (
 // collector fills an archive. Its parts are collected concurrently, so that one that hangs costs no other.
 type collector struct {
 	options  *bundleOptions
-	instance *instance
+	instance *instance.Instance
 	archive  *bundle.Archive
 	maxBytes int64
 
@@ -41,7 +42,7 @@ func (c *collector) run(ctx context.Context) error {
 	limited, cancel := context.WithTimeoutCause(ctx, time.Duration(c.options.timeout), fmt.Errorf("timed out after %s; raise --timeout", &c.options.timeout))
 	defer cancel()
 	start := c.startStandalone
-	if c.instance.cluster != nil {
+	if c.instance.Cluster != nil {
 		start = c.startCluster
 	}
 	if err := start(limited); err != nil {
@@ -102,40 +103,40 @@ func (c *collector) report(ctx context.Context, name string, get func(warnings i
 	})
 }
 
-// explain is like [instance.explain], and accepts nil.
+// explain is like [instance.Instance.Explain], and accepts nil.
 func (c *collector) explain(err error) error {
 	if err == nil {
 		return nil
 	}
-	if i := c.instance; i.cluster == nil && !running(i.settings) {
+	if i := c.instance; i.Cluster == nil && !i.Running() {
 		return errors.New("the instance is not running")
 	}
-	return c.instance.explain(err)
+	return c.instance.Explain(err)
 }
 
 // startController collects the parts that need a controller.
 func (c *collector) startController(ctx context.Context) {
 	i := c.instance
 	c.start(ctx, "status.txt", func(name string) error {
-		f, err := i.findings(ctx)
+		f, err := i.Findings(ctx)
 		if err != nil {
 			c.note(ctx, "statuses.json", c.explain(err))
 			c.note(ctx, "problems.json", c.explain(err))
 			return c.explain(err)
 		}
-		f = f.withIngressNotes()
+		f = f.WithIngressNotes()
 		var text strings.Builder
-		err = f.print(&text, "", query{})
+		err = f.Print(&text, instance.Query{})
 		c.archive.AddText(name, text.String())
-		return errors.Join(err, c.archive.AddReport("statuses.json", f.withWarnings()), c.archive.AddReport("problems.json", append([]string{}, f.problemLines()...)))
+		return errors.Join(err, c.archive.AddReport("statuses.json", f.WithWarnings()), c.archive.AddReport("problems.json", append([]string{}, f.ProblemLines()...)))
 	})
 	topics := []string{"proxies", "resources", "identity"}
-	if i.cluster != nil {
+	if i.Cluster != nil {
 		topics = append(topics, "replicas")
 	}
 	for _, what := range topics {
 		c.report(ctx, what+".json", func(warnings io.Writer) (any, error) {
-			v, _, err := i.get(ctx, what, warnings)
+			v, _, err := get(ctx, i, what, warnings)
 			resources, _ := v.([]inspect.Resource)
 			for _, r := range resources {
 				c.archive.Allow(r.Name) // Envoy's messages quote these names
@@ -143,9 +144,9 @@ func (c *collector) startController(ctx context.Context) {
 			return v, c.explain(err)
 		})
 	}
-	c.report(ctx, "ca.json", func(io.Writer) (any, error) { return c.page(ctx, i.controller, inspect.CAPath) })
+	c.report(ctx, "ca.json", func(io.Writer) (any, error) { return c.page(ctx, i.Controller, inspect.CAPath) })
 	c.start(ctx, "config.json", func(name string) error {
-		page, err := c.page(ctx, i.controller, inspect.ConfigPath)
+		page, err := c.page(ctx, i.Controller, inspect.ConfigPath)
 		if err != nil {
 			return err
 		}
@@ -187,7 +188,7 @@ func (c *collector) process(ctx context.Context, dir string, from *inspect.Clien
 
 // explainProcess is like explain, for a process that need not be the controller.
 func (c *collector) explainProcess(err error) error {
-	if c.instance.cluster == nil && !running(c.instance.settings) {
+	if c.instance.Cluster == nil && !c.instance.Running() {
 		return c.explain(err)
 	}
 	return err

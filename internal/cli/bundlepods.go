@@ -39,7 +39,7 @@ type bundledPod struct {
 
 // pods lists Aether's pods, and starts to collect their events and the details of the most relevant ones.
 func (c *collector) pods(ctx context.Context, name string) error {
-	cluster := c.instance.cluster
+	cluster := c.instance.Cluster
 	pods, err := cluster.ReleasePods(ctx)
 	if err != nil {
 		c.note(ctx, "events.json", err)
@@ -80,7 +80,7 @@ func (c *collector) laggards(ctx context.Context) map[string]bool {
 	ctx, cancel := context.WithTimeout(ctx, laggardTimeout)
 	defer cancel()
 	var proxies []fleet.Proxy
-	_ = c.instance.controller.Get(ctx, inspect.ProxiesPath, &proxies) // the part proxies.json reports a failure
+	_ = c.instance.Controller.Get(ctx, inspect.ProxiesPath, &proxies) // the part proxies.json reports a failure
 	out := map[string]bool{}
 	for _, p := range proxies {
 		out[p.ID] = p.Laggard != "" || len(p.Refused) > 0
@@ -138,7 +138,7 @@ func (c *collector) pod(ctx context.Context, dir string, pod *corev1.Pod) error 
 		c.archive.Omit(dir, "the pod is "+cmp.Or(p.State, "not running")+", so it has no current log or metrics")
 		return nil
 	}
-	client := c.instance.cluster.PodClient(p)
+	client := c.instance.Cluster.PodClient(p)
 	defer client.Close()
 	component := pod.Labels[componentLabel]
 	c.process(ctx, dir, client, component == "agent" || strings.HasSuffix(component, "-proxy"))
@@ -151,7 +151,7 @@ func (c *collector) containerLog(ctx context.Context, name string, p remote.Pod,
 		lines, program = lines*accessLogFactor, bundle.Envoy
 	}
 	options.TailLines, options.LimitBytes = &lines, new(lines*bytesPerLogLine)
-	body, err := c.instance.cluster.Log(ctx, p, &options)
+	body, err := c.instance.Cluster.Log(ctx, p, &options)
 	if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ type bundledEvent struct {
 // events returns the Events of Aether's pods and of their owners, newest first. It covers the release
 // namespace and the namespaces of the collected pods.
 func (c *collector) events(ctx context.Context, pods []bundledPod, warnings io.Writer) ([]bundledEvent, error) {
-	cluster := c.instance.cluster
+	cluster := c.instance.Cluster
 	namespaces, known := []string{cluster.Namespace()}, map[string]bool{}
 	for _, p := range pods {
 		if known[p.Namespace+"/"+p.Name] = true; p.Collected && !slices.Contains(namespaces, p.Namespace) {
@@ -200,3 +200,6 @@ func (c *collector) events(ctx context.Context, pods []bundledPod, warnings io.W
 	slices.SortStableFunc(out, func(a, b bundledEvent) int { return b.Last.Compare(a.Last) })
 	return out, nil
 }
+
+// parallelQueries limits the number of pods that are read at a time.
+const parallelQueries = 16

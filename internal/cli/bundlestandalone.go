@@ -28,40 +28,40 @@ import (
 // and three logs from the state directory.
 func (c *collector) startStandalone(ctx context.Context) error {
 	i := c.instance
-	dir := cmp.Or(i.settings.Dir, i.manifests)
-	if _, err := os.Stat(dir); err != nil && i.settings.Dir == "" {
-		if _, err := os.Stat(i.dir.Log("controller")); err != nil {
-			return fmt.Errorf("no instance has run with state directory %s: check --dir or --state-dir", i.dir.Root())
+	dir := cmp.Or(i.Settings.Dir, i.Manifests)
+	if _, err := os.Stat(dir); err != nil && i.Settings.Dir == "" {
+		if _, err := os.Stat(i.State.Log("controller")); err != nil {
+			return fmt.Errorf("no instance has run with state directory %s: check --dir or --state-dir", i.State.Root())
 		}
 	}
 	c.report(ctx, "versions.json", func(io.Writer) (any, error) { return bundleVersions{Aetherctl: version.Get(), Mode: "standalone"}, nil })
 	c.start(ctx, "settings.json", func(name string) error {
-		settings, err := standalone.ReadSettings(i.dir)
+		settings, err := standalone.ReadSettings(i.State)
 		if err != nil {
 			return err
 		}
 		return c.archive.AddObjects(name, settings)
 	})
 	c.report(ctx, "processes.json", func(warnings io.Writer) (any, error) {
-		v, _, err := i.get(ctx, "processes", warnings)
+		v, _, err := get(ctx, i, "processes", warnings)
 		return v, c.explain(err)
 	})
 	c.start(ctx, "last-statuses.json", func(name string) error { return c.lastStatuses(ctx, name) })
-	c.tasks.Go(func() { c.process(ctx, "processes/controller", i.controller, false) })
+	c.tasks.Go(func() { c.process(ctx, "processes/controller", i.Controller, false) })
 	c.tasks.Go(func() {
-		proxy := inspect.NewClient(i.dir.ProxySocket())
+		proxy := inspect.NewClient(i.State.ProxySocket())
 		defer proxy.Close()
 		c.process(ctx, "processes/proxy", proxy, true)
 	})
 	for process, program := range map[string]bundle.Program{"controller": bundle.Aether, "proxy": bundle.Aether, "envoy": bundle.Envoy} {
-		c.start(ctx, bundle.Name("processes", process, process+".log"), func(name string) error { return c.logFile(name, i.dir.Log(process), program) })
+		c.start(ctx, bundle.Name("processes", process, process+".log"), func(name string) error { return c.logFile(name, i.State.Log(process), program) })
 	}
 	if dir == "" {
 		c.archive.Omit("objects", "the manifest directory is unknown; pass --dir")
 		return nil
 	}
 	c.start(ctx, "objects", func(string) error { return c.manifests(ctx, dir) })
-	a := i.standaloneAnalysis()
+	a := standaloneAnalysis(i)
 	c.analyze(ctx, a, func(r *loader.Reader, _ io.Writer) ([]analyze.Document, error) { return a.files(ctx, r, []string{dir}) })
 	return nil
 }
@@ -89,10 +89,10 @@ func (c *collector) logFile(name, path string, p bundle.Program) error {
 
 // lastStatuses collects the status files, if the controller does not answer.
 func (c *collector) lastStatuses(ctx context.Context, name string) error {
-	if _, err := c.page(ctx, c.instance.controller, inspect.BriefStatusPath); err == nil {
+	if _, err := c.page(ctx, c.instance.Controller, inspect.BriefStatusPath); err == nil {
 		return nil
 	}
-	paths, err := loader.Files(c.instance.dir.Status())
+	paths, err := loader.Files(c.instance.State.Status())
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/process/inspect"
@@ -42,8 +44,8 @@ On a cluster you need permission to list pods and create pods/portforward.`,
 			if err != nil {
 				return err
 			}
-			defer i.controller.Close()
-			s, err := i.caStatus(cmd.Context())
+			defer i.Close()
+			s, err := caStatus(cmd.Context(), i)
 			if err != nil {
 				return err
 			}
@@ -54,12 +56,12 @@ On a cluster you need permission to list pods and create pods/portforward.`,
 	return cmd
 }
 
-func (i *instance) caStatus(ctx context.Context) (rotation.Status, error) {
+func caStatus(ctx context.Context, i *instance.Instance) (rotation.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, caTimeout)
 	defer cancel()
 	var s rotation.Status
-	if err := i.controller.Get(ctx, inspect.CAPath, &s); err != nil {
-		return s, i.explain(err)
+	if err := i.Controller.Get(ctx, inspect.CAPath, &s); err != nil {
+		return s, i.Explain(err)
 	}
 	return s, nil
 }
@@ -83,10 +85,10 @@ func printCAStatus(w io.Writer, s rotation.Status, now time.Time) error {
 		}
 		return fmt.Sprintf("%s (%s ago)", text, -d)
 	}
-	t := newTable(w)
+	t := printer.NewTable(w)
 	line := func(show bool, label, value string) {
 		if show {
-			row(t, label+":", value)
+			printer.Row(t, label+":", value)
 		}
 	}
 	describe := func(c ca.Info) string {
@@ -112,13 +114,13 @@ func printCAStatus(w io.Writer, s rotation.Status, now time.Time) error {
 	}
 	if len(s.WaitingFor) > 0 {
 		fmt.Fprintln(t)
-		row(t, "WAITING FOR", "REASON")
+		printer.Row(t, "WAITING FOR", "REASON")
 	}
 	for _, wait := range s.WaitingFor {
 		if !wait.Until.IsZero() {
 			wait.Reason += "; until " + at(wait.Until)
 		}
-		row(t, wait.Kind+" "+wait.Name, wait.Reason)
+		printer.Row(t, wait.Kind+" "+wait.Name, wait.Reason)
 	}
 	return t.Flush()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/identity/ca"
@@ -96,8 +97,9 @@ func (t *target) driveCA(cmd *cobra.Command, order caOrder) error {
 	if err != nil {
 		return err
 	}
-	defer i.controller.Close()
-	s, err := settledCAStatus(ctx, i.caStatus)
+	defer i.Close()
+	read := func(ctx context.Context) (rotation.Status, error) { return caStatus(ctx, i) }
+	s, err := settledCAStatus(ctx, read)
 	if err != nil {
 		return err
 	}
@@ -113,7 +115,7 @@ func (t *target) driveCA(cmd *cobra.Command, order caOrder) error {
 	if order.now && slices.ContainsFunc(s.Previous, func(c ca.Info) bool { return c.Root == s.CA.Root }) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "Warning: both CAs have the same root, so the previous CA's key stays valid until its certificate expires. Supply a CA under another root to revoke it.")
 	}
-	if s, err = order.await(ctx, i.caStatus, s, request, cmd.ErrOrStderr()); err != nil {
+	if s, err = order.await(ctx, read, s, request, cmd.ErrOrStderr()); err != nil {
 		return err
 	}
 	return t.printCA(cmd.OutOrStdout(), s)
@@ -160,25 +162,25 @@ func (o caOrder) request(s rotation.Status) (ca.Request, error) {
 	return ca.Request{Target: s.CA.ID, Step: o.step}, nil
 }
 
-func (t *target) storeCARequest(ctx context.Context, i *instance, s rotation.Status, request ca.Request) error {
+func (t *target) storeCARequest(ctx context.Context, i *instance.Instance, s rotation.Status, request ca.Request) error {
 	text, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	if i.cluster == nil {
-		return atomicfile.Write(filepath.Join(i.dir.CA(), ca.RequestFile), text, 0o600)
+	if i.Cluster == nil {
+		return atomicfile.Write(filepath.Join(i.State.CA(), ca.RequestFile), text, 0o600)
 	}
-	client, _, err := t.client()
+	client, _, err := t.Client()
 	if err != nil {
 		return err
 	}
-	namespace := cmp.Or(t.release, remote.DefaultNamespace)
+	namespace := cmp.Or(t.ReleaseNamespace, remote.DefaultNamespace)
 	secret, err := cakube.NewSecret(cakube.SecretConfig{Client: client, Namespace: namespace, Name: s.Secret})
 	if err != nil {
 		return err
 	}
 	if err := secret.SetRequest(ctx, text); err != nil {
-		return i.cluster.Explain(err, "patch", "secrets", namespace)
+		return i.Cluster.Explain(err, "patch", "secrets", namespace)
 	}
 	return nil
 }

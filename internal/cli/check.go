@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 )
@@ -90,10 +91,10 @@ func (o *checkOptions) validate() error {
 	}
 	errs := []error{checkOutput(o.at.output)}
 	for _, namespace := range o.plan.WatchNamespaces {
-		errs = append(errs, checkNamespace(namespace))
+		errs = append(errs, instance.CheckNamespace(namespace))
 	}
-	if o.at.release != "" {
-		errs = append(errs, checkNamespace(o.at.release))
+	if o.at.ReleaseNamespace != "" {
+		errs = append(errs, instance.CheckNamespace(o.at.ReleaseNamespace))
 	}
 	return errors.Join(errs...)
 }
@@ -102,11 +103,11 @@ func (o *checkOptions) run(ctx context.Context, out io.Writer) error {
 	if err := o.validate(); err != nil {
 		return err
 	}
-	client, current, err := o.at.client()
+	client, current, err := o.at.Client()
 	if err != nil {
 		return err
 	}
-	c := check.Config{Remote: remote.Config{Client: client, Namespace: o.at.release, Context: current}, Timeout: o.timeout}
+	c := check.Config{Remote: remote.Config{Client: client, Namespace: o.at.ReleaseNamespace, Context: current}, Timeout: o.timeout}
 	if o.pre {
 		c.Plan = &o.plan
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,14 +10,12 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
-	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/meshconfig"
-	"aether.io/aether/internal/model/scope"
-	"aether.io/aether/internal/process/inspect"
 )
 
 func configCommand(env Environment) *cobra.Command {
@@ -52,7 +49,7 @@ See "aetherctl status --help" for how the instance or cluster is selected.`,
 			if namespace, _, more := strings.Cut(args[0], "/"); more {
 				return fmt.Errorf("expected a namespace but got %s; a namespace has at most one MeshConfig, so run: aetherctl config get %s", args[0], strings.ToLower(namespace))
 			}
-			return checkNamespace(args[0])
+			return instance.CheckNamespace(args[0])
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			asYAML := t.output == "yaml"
@@ -66,16 +63,16 @@ See "aetherctl status --help" for how the instance or cluster is selected.`,
 			if err != nil {
 				return err
 			}
-			defer i.controller.Close()
-			live, err := i.meshConfig(cmd.Context())
+			defer i.Close()
+			live, err := i.MeshConfig(cmd.Context())
 			if err != nil {
-				return i.explain(err)
+				return i.Explain(err)
 			}
-			namespaces := live.namespaces()
+			namespaces := live.Namespaces()
 			if len(args) == 1 {
 				namespaces = args
 			}
-			values := live.values(namespaces, effective)
+			values := live.Values(namespaces, effective)
 			switch {
 			case asYAML:
 				text, err := yaml.Marshal(values)
@@ -86,7 +83,7 @@ See "aetherctl status --help" for how the instance or cluster is selected.`,
 			case t.output == "json":
 				return printJSON(cmd.OutOrStdout(), values)
 			}
-			return live.print(cmd.OutOrStdout(), namespaces, values)
+			return printMeshValues(cmd.OutOrStdout(), live, namespaces, values)
 		},
 	}
 	t.flags(cmd)
@@ -95,127 +92,20 @@ See "aetherctl status --help" for how the instance or cluster is selected.`,
 	return cmd
 }
 
-// meshValue is the value of one MeshConfig field in one namespace.
-type meshValue struct {
-	Namespace string `json:"namespace"`
-	meshconfig.Named
-}
-
-// meshLive is the mesh configuration of a running controller and the scopes it applies to.
-type meshLive struct {
-	release string
-	system  meshconfig.System
-	objects map[string]*configv1.MeshConfig // by namespace
-	served  map[string][]string             // scopes that serve each namespace's Gateways and meshed pods
-	routed  map[string]bool                 // the Service ports that have routes, as namespace/name/port
-}
-
-// meshConfig fetches the live mesh configuration from the controller.
-func (i *instance) meshConfig(ctx context.Context) (*meshLive, error) {
-	return i.meshConfigIn(ctx, "")
-}
-
-// meshConfigIn is like meshConfig, but considers only the resources of one scope, unless that is "".
-func (i *instance) meshConfigIn(ctx context.Context, scopeName string) (*meshLive, error) {
-	path := inspect.ResourcesPath
-	if scopeName != "" {
-		path += "?scope=" + scopeName
-	}
-	var c inspect.Config
-	if err := i.controller.Get(ctx, inspect.ConfigPath, &c); err != nil {
-		return nil, err
-	}
-	var resources []inspect.Resource
-	if err := i.controller.Get(ctx, path, &resources); err != nil {
-		return nil, err
-	}
-	return readMesh(c, resources)
-}
-
-func readMesh(c inspect.Config, resources []inspect.Resource) (*meshLive, error) {
-	live := &meshLive{
-		release: c.ReleaseNamespace, system: c.System.Model(),
-		objects: map[string]*configv1.MeshConfig{}, served: map[string][]string{}, routed: map[string]bool{},
-	}
-	for _, m := range c.MeshConfigs {
-		spec, _, err := meshconfig.Parse(m.Spec)
-		if err != nil {
-			return nil, fmt.Errorf("parse the controller's MeshConfig for namespace %s: %w", m.Namespace, err)
-		}
-		live.objects[m.Namespace] = newMesh(m.Namespace, spec)
-	}
-	for _, r := range resources {
-		if r.Type == "Telemetry" && r.Scope == scope.Mesh().String() { // one for each managed namespace
-			live.served[r.Name] = append(live.served[r.Name], r.Scope)
-		}
-		if r.Type == "RoutedPort" {
-			live.routed[r.Name] = true
-		}
-		if r.Type != "Listener" {
-			continue
-		}
-		for _, o := range r.Origin {
-			kind, namespace, _ := splitObjectName(o)
-			if kind == "Gateway" && !slices.Contains(live.served[namespace], r.Scope) {
-				live.served[namespace] = append(live.served[namespace], r.Scope)
-			}
-		}
-	}
-	return live, nil
-}
-
-func newMesh(namespace string, spec *configv1.MeshConfigSpec) *configv1.MeshConfig {
-	return &configv1.MeshConfig{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: configv1.MeshConfigName}, Spec: spec}
-}
-
-// namespaces returns the release namespace, followed in sorted order by every other namespace that has
-// a MeshConfig or a Gateway, or that is in the mesh.
-func (l *meshLive) namespaces() []string {
-	var out []string
-	for n := range l.objects {
-		out = append(out, n)
-	}
-	for n := range l.served {
-		out = append(out, n)
-	}
-	slices.Sort(out)
-	out = slices.DeleteFunc(slices.Compact(out), func(n string) bool { return n == l.release })
-	return append([]string{l.release}, out...)
-}
-
-// effective returns a namespace's configuration after inheritance.
-func (l *meshLive) effective(namespace string) meshconfig.Effective {
-	return meshconfig.Resolve(l.system, l.objects[l.release], l.objects[namespace])
-}
-
-// values returns the fields that each namespace's own MeshConfig sets, or all fields if effective is
-// true.
-func (l *meshLive) values(namespaces []string, effective bool) []meshValue {
-	out := []meshValue{}
-	for _, n := range namespaces {
-		for _, v := range l.effective(n).Values() {
-			if effective || v.From == n+"/"+configv1.MeshConfigName {
-				out = append(out, meshValue{n, v})
-			}
-		}
-	}
-	return out
-}
-
-func (l *meshLive) print(w io.Writer, namespaces []string, values []meshValue) error {
+func printMeshValues(w io.Writer, l *instance.MeshConfig, namespaces []string, values []instance.MeshValue) error {
 	if len(values) == 0 {
 		text := "no MeshConfig sets any field"
-		if others := slices.Sorted(maps.Keys(l.objects)); len(namespaces) == 1 && l.objects[namespaces[0]] == nil && len(others) > 0 {
-			text = fmt.Sprintf("namespace %s has no MeshConfig; namespaces that have one: %s", namespaces[0], strings.Join(abridge.List(others, maxListed), ", "))
+		if others := slices.Sorted(maps.Keys(l.Objects)); len(namespaces) == 1 && l.Objects[namespaces[0]] == nil && len(others) > 0 {
+			text = fmt.Sprintf("namespace %s has no MeshConfig; namespaces that have one: %s", namespaces[0], strings.Join(abridge.List(others, printer.MaxListed), ", "))
 		} else if len(namespaces) == 1 {
 			text += " in namespace " + namespaces[0]
 		}
 		_, err := fmt.Fprintln(w, text+". Use --effective to show inherited values")
 		return err
 	}
-	t := newTable(w, "NAMESPACE", "FIELD", "VALUE", "FROM")
+	t := printer.NewTable(w, "NAMESPACE", "FIELD", "VALUE", "FROM")
 	for _, v := range values {
-		row(t, v.Namespace, v.Path, fmt.Sprint(v.Value), origin(v.Named))
+		printer.Row(t, v.Namespace, v.Path, fmt.Sprint(v.Value), origin(v.Named))
 	}
 	return t.Flush()
 }

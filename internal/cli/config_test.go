@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/journal"
@@ -104,7 +105,7 @@ blog       proxy.emitStatsPod                false  default
 		})
 	}
 	out, _, err := execute(t, "", "config", "get", "--effective", "--state-dir", dir, "-o", "json")
-	var values []meshValue
+	var values []instance.MeshValue
 	if jsonErr := json.Unmarshal([]byte(out), &values); err != nil || jsonErr != nil || len(values) != 4*5 {
 		t.Errorf("%v, %v: want five fields of each of four namespaces, got %s", err, jsonErr, out)
 	}
@@ -176,7 +177,7 @@ func TestConfigDiffWarnsAboutUnknownFields(t *testing.T) {
 	cmd.SetOut(&out)
 	cmd.SetErr(&stderr)
 	err := cmd.ExecuteContext(context.Background())
-	var d difference
+	var d instance.MeshDifference
 	if jsonErr := json.Unmarshal([]byte(out.String()), &d); jsonErr != nil || err == nil || len(d.Changes) != 2 {
 		t.Errorf("%v, %v: %s", err, jsonErr, out.String())
 	}

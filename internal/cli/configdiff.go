@@ -1,23 +1,18 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/model/fleet"
-	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/source/loader"
 )
 
@@ -47,15 +42,15 @@ Exit status: 0 if nothing would change, 1 if there are differences, 2 if the com
 			if err != nil {
 				return err
 			}
-			defer i.controller.Close()
-			d, err := i.compare(cmd.Context(), given)
+			defer i.Close()
+			d, err := i.CompareMeshConfigs(cmd.Context(), given)
 			if err != nil {
-				return i.explain(err)
+				return i.Explain(err)
 			}
 			if t.output == "json" {
 				err = printJSON(cmd.OutOrStdout(), d)
 			} else {
-				err = d.print(cmd.OutOrStdout())
+				err = printDifference(cmd.OutOrStdout(), d)
 			}
 			if err == nil && len(d.Changes) > 0 {
 				err = checkError{fmt.Errorf("%s", printer.Plural(len(d.Changes), "difference"))}
@@ -100,7 +95,7 @@ func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.M
 		if out[d.Key.Namespace] != nil {
 			bad = append(bad, fmt.Errorf("%s is defined more than once in the input", d.Key))
 		}
-		out[d.Key.Namespace] = newMesh(d.Key.Namespace, o.Spec)
+		out[d.Key.Namespace] = instance.MeshConfigObject(d.Key.Namespace, o.Spec)
 	}
 	if len(bad) == 0 && len(out) == 0 {
 		return nil, fmt.Errorf("%w %s", errNoMeshConfig, strings.Join(names, ", "))
@@ -122,74 +117,19 @@ func location(d analyze.Document, w analyze.LoadProblem) string {
 	return at
 }
 
-// difference is the result of "config diff".
-type difference struct {
-	Changes []meshChange `json:"changes"`
-	Proxies []string     `json:"proxies"` // sorted IDs of the proxies whose configuration would change
-}
-
-// meshChange is a field whose value or origin would change in one namespace.
-type meshChange struct {
-	Namespace string           `json:"namespace"`
-	Live      meshconfig.Named `json:"live"`
-	File      meshconfig.Named `json:"file"`
-}
-
-// compare computes the effect of applying the given MeshConfigs.
-func (i *instance) compare(ctx context.Context, given map[string]*configv1.MeshConfig) (difference, error) {
-	live, err := i.meshConfig(ctx)
-	if err != nil {
-		return difference{}, err
-	}
-	var proxies []fleet.Proxy
-	if err := i.controller.Get(ctx, inspect.ProxiesPath, &proxies); err != nil {
-		return difference{}, err
-	}
-	return live.compare(given, proxies), nil
-}
-
-func (l *meshLive) compare(given map[string]*configv1.MeshConfig, proxies []fleet.Proxy) difference {
-	next := *l
-	next.objects = maps.Clone(l.objects)
-	maps.Copy(next.objects, given)
-	d := difference{Changes: []meshChange{}, Proxies: []string{}}
-	scopes := map[string]bool{}
-	for _, n := range next.namespaces() {
-		before, after := l.effective(n).Values(), next.effective(n).Values()
-		for f := range before {
-			if before[f] == after[f] {
-				continue
-			}
-			d.Changes = append(d.Changes, meshChange{n, before[f], after[f]})
-			if before[f].Value != after[f].Value {
-				for _, s := range l.served[n] {
-					scopes[s] = true
-				}
-			}
-		}
-	}
-	for _, p := range proxies {
-		if scopes[p.ScopeName] {
-			d.Proxies = append(d.Proxies, p.ID)
-		}
-	}
-	slices.Sort(d.Proxies)
-	return d
-}
-
-func (d difference) print(w io.Writer) error {
+func printDifference(w io.Writer, d instance.MeshDifference) error {
 	if len(d.Changes) == 0 {
 		_, err := fmt.Fprintln(w, "nothing would change")
 		return err
 	}
-	t := newTable(w, "NAMESPACE", "FIELD", "LIVE", "FILE")
+	t := printer.NewTable(w, "NAMESPACE", "FIELD", "LIVE", "FILE")
 	for _, c := range d.Changes {
-		row(t, c.Namespace, c.Live.Path, valueWithOrigin(c.Live), valueWithOrigin(c.File))
+		printer.Row(t, c.Namespace, c.Live.Path, valueWithOrigin(c.Live), valueWithOrigin(c.File))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	names := d.Proxies[:min(len(d.Proxies), maxListed)]
+	names := d.Proxies[:min(len(d.Proxies), printer.MaxListed)]
 	text := "no proxies affected"
 	if len(d.Proxies) > 0 {
 		text = fmt.Sprintf("affected proxies (%d): %s", len(d.Proxies), strings.Join(names, ", "))

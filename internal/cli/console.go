@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/cli/console"
+	"aether.io/aether/internal/cli/instance"
 )
 
 // consoleQPS lets the console list a large cluster in seconds. Its feeds pause between loads.
@@ -25,7 +26,7 @@ type consoleOptions struct {
 }
 
 func consoleCommand(env Environment) *cobra.Command {
-	o := consoleOptions{at: target{env: env, qps: consoleQPS}}
+	o := consoleOptions{at: target{env: env, Selector: instance.Selector{QPS: consoleQPS}}}
 	cmd := &cobra.Command{
 		Use:   "console",
 		Short: "Show problems, routes, traces, the mesh and live requests in a browser",
@@ -57,9 +58,9 @@ func (o *consoleOptions) run(ctx context.Context, out, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer i.controller.Close()
-	if i.cluster == nil && !running(i.settings) {
-		return i.notRunning()
+	defer i.Close()
+	if i.Cluster == nil && !i.Running() {
+		return i.NotRunning()
 	}
 	source := &consoleSource{instance: i, at: o.at, fleet: topFleet{instance: i}}
 	defer source.fleet.monitor.Close()

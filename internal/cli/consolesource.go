@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/console"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
@@ -27,7 +28,7 @@ import (
 
 // consoleSource gives the console the results of the other commands.
 type consoleSource struct {
-	instance *instance
+	instance *instance.Instance
 	at       target
 
 	fleet     topFleet
@@ -38,30 +39,30 @@ func (s *consoleSource) functions() console.Source {
 	source := console.Source{
 		Location: s.location(), Status: s.status, Components: s.components, Objects: s.objects, Traffic: s.traffic,
 		Tap: func(filter tap.Filter) console.Tap {
-			f := s.instance.tap(filter)
+			f := newTapFleet(s.instance, filter)
 			return console.Tap{Poll: f.poll, Close: f.close}
 		},
 	}
-	if s.instance.cluster != nil {
+	if s.instance.Cluster != nil {
 		source.Checks, source.Workloads = s.checks, s.workloads
 	}
 	return source
 }
 
 func (s *consoleSource) location() string {
-	if s.instance.cluster != nil {
-		_, current, _ := s.at.client() // the instance has used the same kubeconfig
-		return "Cluster " + cmp.Or(current, "of this pod") + ", release in " + s.instance.cluster.Namespace()
+	if s.instance.Cluster != nil {
+		_, current, _ := s.at.Client() // the instance has used the same kubeconfig
+		return "Cluster " + cmp.Or(current, "of this pod") + ", release in " + s.instance.Cluster.Namespace()
 	}
-	return "Standalone, " + s.instance.settings.Dir
+	return "Standalone, " + s.instance.Settings.Dir
 }
 
 // current returns the instance with its present settings, because a standalone instance may have restarted.
-func (s *consoleSource) current() *instance {
+func (s *consoleSource) current() *instance.Instance {
 	i := *s.instance
-	if i.cluster == nil {
-		if settings, err := standalone.ReadSettings(i.dir); err == nil {
-			i.settings = settings
+	if i.Cluster == nil {
+		if settings, err := standalone.ReadSettings(i.State); err == nil {
+			i.Settings = settings
 		}
 	}
 	return &i
@@ -69,37 +70,37 @@ func (s *consoleSource) current() *instance {
 
 func (s *consoleSource) status(ctx context.Context) (console.Status, error) {
 	i := s.current()
-	f, err := i.findings(ctx)
+	f, err := i.Findings(ctx)
 	if err != nil {
-		return console.Status{}, i.explain(err)
+		return console.Status{}, i.Explain(err)
 	}
-	f = f.withIngressNotes()
-	out := console.Status{Documents: f.docs, Proxies: f.proxies, Problems: consoleProblems(f), Idle: idleProblems(f)}
-	if err := i.controller.Get(ctx, inspect.CAPath, &out.CA); err != nil && !errors.Is(err, inspect.ErrNoPage) {
-		return out, i.explain(err)
+	f = f.WithIngressNotes()
+	out := console.Status{Documents: f.Documents, Proxies: f.Proxies, Problems: consoleProblems(f), Idle: idleProblems(f)}
+	if err := i.Controller.Get(ctx, inspect.CAPath, &out.CA); err != nil && !errors.Is(err, inspect.ErrNoPage) {
+		return out, i.Explain(err)
 	}
 	return out, nil
 }
 
 // consoleProblems returns the problems that neither a status nor the list of proxies shows.
-func consoleProblems(f findings) (list []console.Problem) {
-	for _, p := range slice.Filter(f.problems, func(p problem) bool { return p.Severity != ignored }) {
+func consoleProblems(f instance.Findings) (list []console.Problem) {
+	for _, p := range slice.Filter(f.Problems, func(p instance.Problem) bool { return p.Severity != instance.Ignored }) {
 		list = append(list, console.Problem{
-			Warning: p.Severity == warning, Title: "the controller reports a problem", Object: p.Object, File: p.File, Path: p.Path, Message: p.Message,
+			Warning: p.Severity == instance.Warning, Title: "the controller reports a problem", Object: p.Object, File: p.File, Path: p.Path, Message: p.Message,
 			Fix: `Remove the cause that the message names. The controller's log has details, and "aetherctl get processes" locates it.`,
 		})
 	}
-	for _, text := range f.unseen {
+	for _, text := range f.Unseen {
 		list = append(list, console.Problem{Title: "a controller replica does not report", Message: text, Fix: `Read its log, which "aetherctl get processes" locates.`})
 	}
 	return list
 }
 
-func idleProblems(f findings) (list []console.Problem) {
-	for _, o := range f.idle {
-		if f.settled {
+func idleProblems(f instance.Findings) (list []console.Problem) {
+	for _, o := range f.Idle {
+		if f.Settled {
 			list = append(list, console.Problem{
-				Warning: true, Title: "an object has no effect", Object: o, Message: printer.NoEffectReason(o, f.parents[o]),
+				Warning: true, Title: "an object has no effect", Object: o, Message: printer.NoEffectReason(o, f.Parents[o]),
 				Fix: "Correct the reference, unless the object is meant for another controller.",
 			})
 		}
@@ -109,16 +110,16 @@ func idleProblems(f findings) (list []console.Problem) {
 
 func (s *consoleSource) components(ctx context.Context) ([]console.Component, error) {
 	i, list := s.current(), []console.Component{}
-	if i.cluster == nil {
+	if i.Cluster == nil {
 		runs := map[string]bool{}
-		for _, p := range i.processes() {
+		for _, p := range i.Processes() {
 			runs[p.Name] = p.Running
 		}
 		return append(list, console.Component{Role: console.Controller, Name: "the controller", Ready: runs["controller"], State: "not running"},
 			console.Component{Role: console.Proxy, Name: "the proxy", Ready: runs["proxy"] && runs["envoy"], State: "not running"}), nil
 	}
 	for role, listPods := range map[console.Role]func(context.Context) ([]remote.Pod, error){
-		console.Controller: i.cluster.Controllers, console.Proxy: i.cluster.Proxies, console.Agent: i.cluster.Agents, console.Registrar: i.cluster.Registrars,
+		console.Controller: i.Cluster.Controllers, console.Proxy: i.Cluster.Proxies, console.Agent: i.Cluster.Agents, console.Registrar: i.Cluster.Registrars,
 	} {
 		pods, err := listPods(ctx)
 		if err != nil {
@@ -132,10 +133,10 @@ func (s *consoleSource) components(ctx context.Context) ([]console.Component, er
 }
 
 func (s *consoleSource) objects(ctx context.Context) (console.Objects, error) {
-	a := &analysis{at: s.at, c: analyze.Config{ReleaseNamespace: cmp.Or(s.at.release, remote.DefaultNamespace)}}
+	a := &analysis{at: s.at, c: analyze.Config{ReleaseNamespace: cmp.Or(s.at.ReleaseNamespace, remote.DefaultNamespace)}}
 	var files []string
-	if i := s.current(); i.cluster == nil {
-		a, files = i.standaloneAnalysis(), []string{i.settings.Dir}
+	if i := s.current(); i.Cluster == nil {
+		a, files = standaloneAnalysis(i), []string{i.Settings.Dir}
 	}
 	var warnings strings.Builder
 	translation, err := a.translate(ctx, files, nil, &warnings)
@@ -163,7 +164,7 @@ func (s *consoleSource) traffic(ctx context.Context) (top.Report, error) {
 }
 
 func (s *consoleSource) checks(ctx context.Context) (check.Report, error) {
-	config, err := s.at.remoteConfig()
+	config, err := s.at.RemoteConfig()
 	if err != nil {
 		return check.Report{}, err
 	}
@@ -177,7 +178,7 @@ func (s *consoleSource) workloads(ctx context.Context, namespace string) (consol
 		return console.Workloads{}, err
 	}
 	out := console.Workloads{Warnings: warningLines(warnings.String())}
-	if out.Unready, err = unreadyServices(ctx, s.instance.cluster, namespace); err != nil {
+	if out.Unready, err = unreadyServices(ctx, s.instance.Cluster, namespace); err != nil {
 		out.Warnings = append(out.Warnings, "Services without endpoints are unknown: "+err.Error())
 	}
 	for _, w := range list {

@@ -48,7 +48,7 @@ This command increments the epoch. Without --yes it only prints the planned chan
 
 // resetEpoch increments the epoch. Unless yes is set, it only prints the planned change.
 func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error {
-	installation, err := t.installation()
+	installation, err := t.Installation()
 	if err != nil {
 		return err
 	}
@@ -59,13 +59,13 @@ func (t *target) resetEpoch(ctx context.Context, out io.Writer, yes bool) error 
 	if len(controllers) == 0 { // probably the wrong namespace, so do not create a ConfigMap there
 		return fmt.Errorf("no Aether controller found in %s; check --release-namespace and --context", installation.Location())
 	}
-	client, _, err := t.client()
+	client, _, err := t.Client()
 	if err != nil {
 		return err
 	}
 	client = rest.CopyConfig(client)
 	client.Timeout = epochTimeout
-	at := types.NamespacedName{Namespace: t.release, Name: cakube.BundleName}
+	at := types.NamespacedName{Namespace: t.ReleaseNamespace, Name: cakube.BundleName}
 	if at.Namespace == "" {
 		at.Namespace = remote.DefaultNamespace
 	}

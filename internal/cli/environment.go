@@ -2,13 +2,11 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os/exec"
 	"runtime"
 
 	"aether.io/aether/internal/cli/envoycache"
-	"aether.io/aether/internal/process/statedir"
 )
 
 // Environment holds the settings that come from environment variables and from the build. Any
@@ -26,26 +24,6 @@ func (e Environment) checkStandalone() error {
 		return fmt.Errorf("standalone mode needs Linux: use a Linux container, a virtual machine or WSL 2; on %s, aetherctl can analyze manifests and inspect clusters", goos)
 	}
 	return nil
-}
-
-// stateDir returns the explicit state directory if there is one, or else the default for the
-// manifest directory.
-func (e Environment) stateDir(explicit, manifests string) (statedir.Dir, error) {
-	if explicit != "" {
-		return statedir.Of(explicit)
-	}
-	base, err := e.stateBase()
-	if err != nil {
-		return statedir.Dir{}, err
-	}
-	return statedir.For(base, manifests)
-}
-
-func (e Environment) stateBase() (string, error) {
-	if e.StateHome == "" {
-		return "", errors.New("no default state directory: set HOME or XDG_STATE_HOME, or pass --state-dir")
-	}
-	return e.StateHome, nil
 }
 
 // findEnvoy returns the Envoy binary to run. It tries the explicit path, the environment, the

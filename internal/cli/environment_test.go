@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/cli/envoycache"
+	"aether.io/aether/internal/cli/instance"
 )
 
 // isolatedEnvironment returns an environment with no standalone instance and no default cluster.
@@ -52,7 +53,7 @@ func TestCommandsExplainTheirRequirements(t *testing.T) {
 		"standalone on Windows":     {"windows", "standalone .", "standalone mode needs Linux"},
 		"Envoy on macOS":            {"darwin", "envoy fetch", "standalone mode needs Linux"},
 		"local instance on Windows": {"windows", "status --dir .", "standalone mode needs Linux"},
-		"default target on Windows": {"windows", "status", errNoCluster.Error()},
+		"default target on Windows": {"windows", "status", instance.ErrNoCluster.Error()},
 		"no cache directory":        {"linux", "envoy fetch", "set HOME or AETHER_CACHE"},
 		"index without a scheme":    {"linux", "envoy fetch --index-url simple", "--index-url must be"},
 	} {

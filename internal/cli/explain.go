@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/diagnose/analyze/code"
 )
 
@@ -65,9 +66,9 @@ codes are not reused.`,
 			if output == "json" {
 				return printJSON(out, explained(list))
 			}
-			t := newTable(out, "CODE", "SEVERITY", "MEANS")
+			t := printer.NewTable(out, "CODE", "SEVERITY", "MEANS")
 			for _, c := range list {
-				row(t, string(c.ID), string(c.Severity), c.Title)
+				printer.Row(t, string(c.ID), string(c.Severity), c.Title)
 			}
 			return t.Flush()
 		},

@@ -5,19 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing"
 )
@@ -121,39 +119,39 @@ func (o *getOptions) run(cmd *cobra.Command, what string) error {
 	if what != "workloads" && (o.all || o.namespace != "") {
 		return errors.New("-n and -A apply only to workloads; to select an installation, use --release-namespace")
 	}
-	if err := checkNamespace(o.namespace); err != nil && o.namespace != "" {
+	if err := instance.CheckNamespace(o.namespace); err != nil && o.namespace != "" {
 		return fmt.Errorf("-n: %w", err)
 	}
 	i, err := o.dial()
 	if err != nil {
 		return err
 	}
-	defer i.controller.Close()
-	get := i.get
+	defer i.Close()
+	read := get
 	if what == "workloads" {
-		get = func(ctx context.Context, _ string, stderr io.Writer) (any, func(io.Writer), error) {
+		read = func(ctx context.Context, i *instance.Instance, _ string, stderr io.Writer) (any, func(io.Writer), error) {
 			return o.workloads(ctx, i, stderr)
 		}
 	}
-	value, table, err := get(cmd.Context(), what, cmd.ErrOrStderr())
+	value, table, err := read(cmd.Context(), i, what, cmd.ErrOrStderr())
 	if err != nil {
-		return i.explain(err)
+		return i.Explain(err)
 	}
 	if o.output == "json" {
 		return printJSON(cmd.OutOrStdout(), value)
 	}
-	w := newTable(cmd.OutOrStdout())
+	w := printer.NewTable(cmd.OutOrStdout())
 	table(w)
 	return w.Flush()
 }
 
-// workloads is like [instance.get], for the pods of the selected namespace.
-func (o *getOptions) workloads(ctx context.Context, i *instance, stderr io.Writer) (value any, table func(io.Writer), err error) {
-	if i.cluster == nil {
+// workloads is like get, for the pods of the selected namespace.
+func (o *getOptions) workloads(ctx context.Context, i *instance.Instance, stderr io.Writer) (value any, table func(io.Writer), err error) {
+	if i.Cluster == nil {
 		return nil, nil, errors.New("standalone mode has no mesh: select a cluster with --context or --kubeconfig")
 	}
 	if o.namespace == "" && !o.all {
-		if o.namespace, _, err = o.loader().Namespace(); err != nil {
+		if o.namespace, _, err = o.ClientConfig().Namespace(); err != nil {
 			return nil, nil, fmt.Errorf("kubeconfig: %w", err)
 		}
 	}
@@ -166,7 +164,7 @@ func (o *getOptions) workloads(ctx context.Context, i *instance, stderr io.Write
 func unknownTopic(typed string) error {
 	text := fmt.Sprintf("unknown argument %s: use one of %s", typed, strings.Join(topics(), ", "))
 	kind, _, _ := strings.Cut(typed, "/")
-	if slices.ContainsFunc(routing.Kinds(), func(d object.Descriptor) bool { return sameKind(string(d.Kind), kind) }) {
+	if slices.ContainsFunc(routing.Kinds(), func(d object.Descriptor) bool { return instance.SameKind(string(d.Kind), kind) }) {
 		text += "; to show objects, run \"aetherctl status " + typed + "\""
 	}
 	return errors.New(text)
@@ -180,7 +178,7 @@ func topics() []string {
 func parseTopic(typed string) string {
 	typed = strings.ToLower(typed)
 	for _, what := range topics() {
-		if typed == what || sameKind(typed, what) || typed == "proxy" && what == "proxies" {
+		if typed == what || instance.SameKind(typed, what) || typed == "proxy" && what == "proxies" {
 			return what
 		}
 	}
@@ -188,72 +186,42 @@ func parseTopic(typed string) string {
 }
 
 // get returns a topic as a value for JSON output and as a function that prints a table.
-func (i *instance) get(ctx context.Context, what string, stderr io.Writer) (value any, table func(io.Writer), err error) {
+func get(ctx context.Context, i *instance.Instance, what string, stderr io.Writer) (value any, table func(io.Writer), err error) {
 	switch what {
 	case "processes":
-		if i.cluster != nil {
-			v, err := i.pods(ctx)
+		if i.Cluster != nil {
+			v, err := i.Pods(ctx)
 			return v, func(w io.Writer) { processTable(w, v) }, err
 		}
-		if !running(i.settings) {
-			return nil, nil, i.notRunning()
+		if !i.Running() {
+			return nil, nil, i.NotRunning()
 		}
-		v := i.processes()
-		return v, func(w io.Writer) { processTable(w, v); fmt.Fprintf(w, "\nstate directory: %s\n", i.dir.Root()) }, nil
+		v := i.Processes()
+		return v, func(w io.Writer) { processTable(w, v); fmt.Fprintf(w, "\nstate directory: %s\n", i.State.Root()) }, nil
 	case "proxies":
-		v, err := i.proxies(ctx, stderr)
+		v, err := i.Proxies(ctx, stderr)
 		return v, func(w io.Writer) { proxyTable(w, v) }, err
 	case "resources":
 		var v []inspect.Resource
-		err := i.controller.Get(ctx, inspect.ResourcesPath, &v)
+		err := i.Controller.Get(ctx, inspect.ResourcesPath, &v)
 		return v, func(w io.Writer) { resourceTable(w, v) }, err
 	case "replicas":
-		v, err := i.replicas(ctx)
+		v, err := i.Replicas(ctx)
 		return v, func(w io.Writer) { replicaTable(w, v) }, err
 	default:
-		v, err := i.identity(ctx, stderr)
+		v, err := i.Identity(ctx, stderr)
 		return v, func(w io.Writer) { identityTable(w, v) }, err
 	}
 }
 
-// process is a process of a standalone instance, or a pod of a cluster installation.
-type process struct {
-	Name    string `json:"name"`
-	PID     int    `json:"pid,omitempty"`
-	Running bool   `json:"running"`
-	Log     string `json:"log,omitempty"` // log file path, or the kubectl command that shows the log
-}
-
-func (i *instance) processes() []process {
-	out := []process{{Name: "aetherctl", PID: i.settings.Supervisor, Running: true}}
-	for _, name := range []string{"controller", "proxy", "envoy"} {
-		p := process{Name: name, Log: i.dir.Log(name)}
-		if text, err := os.ReadFile(i.dir.PIDFile(name)); err == nil {
-			p.PID, _ = strconv.Atoi(strings.TrimSpace(string(text))) // an invalid PID becomes 0, shown as not running
-			p.Running = p.PID > 0 && processExists(p.PID)
-		}
-		out = append(out, p)
-	}
-	return out
-}
-
-func processExists(pid int) bool {
-	p, err := os.FindProcess(pid)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = p.Release() }()
-	return p.Signal(syscall.Signal(0)) == nil
-}
-
-func processTable(w io.Writer, list []process) {
-	row(w, "PROCESS", "PID", "RUNNING", "LOG")
+func processTable(w io.Writer, list []instance.Process) {
+	printer.Row(w, "PROCESS", "PID", "RUNNING", "LOG")
 	for _, p := range list {
 		pid := ""
 		if p.PID > 0 {
 			pid = strconv.Itoa(p.PID)
 		}
-		row(w, p.Name, pid, strconv.FormatBool(p.Running), p.Log)
+		printer.Row(w, p.Name, pid, strconv.FormatBool(p.Running), p.Log)
 	}
 }
 
@@ -263,14 +231,14 @@ func proxyTable(w io.Writer, list []fleet.Proxy) {
 		return
 	}
 	header := []string{"PROXY", "SCOPE", "CONNECTED", "VERSION", "CURRENT", "PENDING", "REFUSED", "PORTS", "ENVOY", "SVID REMAINING", "LAGGARD"}
-	nodes := slices.ContainsFunc(list, isAgent)
+	nodes := slices.ContainsFunc(list, instance.IsAgent)
 	if nodes {
 		header = append(header, "NODE")
 	}
 	if slices.ContainsFunc(list, func(p fleet.Proxy) bool { return p.Replica != "" }) {
 		header = append(header, "REPLICA")
 	}
-	row(w, header...)
+	printer.Row(w, header...)
 	for _, p := range list {
 		cells := []string{
 			p.ID, p.ScopeName, strconv.FormatBool(p.Connected), short(p.Version), strconv.FormatBool(p.Current),
@@ -279,7 +247,7 @@ func proxyTable(w io.Writer, list []fleet.Proxy) {
 		if nodes {
 			cells = append(cells, p.Node)
 		}
-		row(w, append(cells, p.Replica)[:len(header)]...)
+		printer.Row(w, append(cells, p.Replica)[:len(header)]...)
 	}
 	for _, p := range list {
 		for _, r := range p.Refused {
@@ -287,8 +255,6 @@ func proxyTable(w io.Writer, list []fleet.Proxy) {
 		}
 	}
 }
-
-func isAgent(p fleet.Proxy) bool { return p.ScopeName == scope.Mesh().String() }
 
 func ports(list []uint32) string {
 	var part []string
@@ -310,9 +276,9 @@ func resourceTable(w io.Writer, list []inspect.Resource) {
 		fmt.Fprintln(w, "no resources have been generated yet")
 		return
 	}
-	row(w, "SCOPE", "TYPE", "NAME", "HASH", "BYTES", "ORIGIN")
+	printer.Row(w, "SCOPE", "TYPE", "NAME", "HASH", "BYTES", "ORIGIN")
 	for _, r := range list {
-		row(w, r.Scope, r.Type, r.Name, short(r.Hash), strconv.Itoa(r.Bytes), strings.Join(r.Origin, ","))
+		printer.Row(w, r.Scope, r.Type, r.Name, short(r.Hash), strconv.Itoa(r.Bytes), strings.Join(r.Origin, ","))
 	}
 }
 
@@ -322,30 +288,22 @@ func identityTable(w io.Writer, v inspect.Identity) {
 		fmt.Fprintf(w, "ROOT\t%s\n", r)
 	}
 	fmt.Fprintln(w)
-	row(w, "AT", "IDENTITY", "POD", "SERIAL", "UNTIL", "RESULT", "REASON")
+	printer.Row(w, "AT", "IDENTITY", "POD", "SERIAL", "UNTIL", "RESULT", "REASON")
 	for _, s := range v.Issued {
 		if s.ClaimedIdentity != "" {
 			s.Identity, s.Pod = "unverified:"+s.ClaimedIdentity, s.ClaimedPod
 		}
-		row(w, s.At.Format(time.RFC3339), s.Identity, s.Pod, short(s.Serial), s.NotAfter.Format(time.RFC3339), s.Result, s.Reason)
+		printer.Row(w, s.At.Format(time.RFC3339), s.Identity, s.Pod, short(s.Serial), s.NotAfter.Format(time.RFC3339), s.Result, s.Reason)
 	}
 }
 
-// newTable returns a writer that aligns rows in columns when it is flushed. The header is optional.
-func newTable(w io.Writer, header ...string) *tabwriter.Writer {
-	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	if len(header) > 0 {
-		row(t, header...)
+func replicaTable(w io.Writer, list []fleet.Replica) {
+	if len(list) == 0 {
+		fmt.Fprintln(w, "this controller does not list replicas")
+		return
 	}
-	return t
-}
-
-// row writes a table row. Empty cells become dashes, so that scripts can split on whitespace.
-func row(w io.Writer, cells ...string) {
-	for i, c := range cells {
-		if c == "" {
-			cells[i] = "-"
-		}
+	printer.Row(w, "REPLICA", "READY", "CONNECTED", "ROOTS", "SIGNER", "ERROR")
+	for _, r := range list {
+		printer.Row(w, r.Name, strconv.FormatBool(r.Ready), strconv.FormatBool(r.Connected), strconv.Itoa(len(r.Trust.Roots)), short(r.Trust.SignerKeyID), printer.OneLine(r.Error))
 	}
-	fmt.Fprintln(w, strings.Join(cells, "\t"))
 }

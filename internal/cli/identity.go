@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/identity/deny"
 	denykube "aether.io/aether/internal/identity/deny/kube"
 )
@@ -178,13 +179,13 @@ func printDenials(w io.Writer, doc deny.Document) error {
 	if len(doc.Entries) == 0 {
 		fmt.Fprintln(w, "No identity is denied.")
 	} else {
-		t := newTable(w, "ENTRY", "KIND", "VALUE", "PODS", "REASON")
+		t := printer.NewTable(w, "ENTRY", "KIND", "VALUE", "PODS", "REASON")
 		for _, e := range doc.Entries {
 			pods := ""
 			if e.Matches != nil {
 				pods = fmt.Sprint(e.Matches.Count)
 			}
-			row(t, e.Name, string(e.Kind), e.Value, pods, e.Reason)
+			printer.Row(t, e.Name, string(e.Kind), e.Value, pods, e.Reason)
 		}
 		if err := t.Flush(); err != nil {
 			return err

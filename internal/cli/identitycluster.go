@@ -48,8 +48,8 @@ type denials struct {
 // denials returns the denial list of the selected installation. It fails if the namespace evidently has
 // no release, because an entry there would deny nothing.
 func (t *target) denials(ctx context.Context, out, errOut io.Writer) (*denials, error) {
-	d := &denials{release: deny.Release{Namespace: cmp.Or(t.release, remote.DefaultNamespace)}, out: out, errOut: errOut}
-	client, _, err := t.client()
+	d := &denials{release: deny.Release{Namespace: cmp.Or(t.ReleaseNamespace, remote.DefaultNamespace)}, out: out, errOut: errOut}
+	client, _, err := t.Client()
 	if err != nil {
 		return nil, err
 	}
@@ -58,10 +58,10 @@ func (t *target) denials(ctx context.Context, out, errOut io.Writer) (*denials, 
 	if d.core, err = coreclient.NewForConfig(client); err != nil {
 		return nil, err
 	}
-	if d.installation, err = t.installation(); err != nil {
+	if d.installation, err = t.Installation(); err != nil {
 		return nil, err
 	}
-	for _, flag := range [][2]string{{"kubeconfig", t.kubeconfig}, {"context", t.context}, {"release-namespace", t.release}} {
+	for _, flag := range [][2]string{{"kubeconfig", t.Kubeconfig}, {"context", t.Context}, {"release-namespace", t.ReleaseNamespace}} {
 		if flag[1] != "" {
 			d.flags += " --" + flag[0] + " " + flag[1]
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/diagnose/analyze"
@@ -51,15 +52,15 @@ func outputs() map[string]any {
 			{Name: "webhook", Result: check.Skipped, Reason: check.DependencyFailed, DependsOn: "rbac", Message: "m"},
 		}},
 		"explain":    explained([]code.Code{{ID: code.MeshUnknown, Severity: code.Error, Title: "t", Meaning: "m", Fix: "n", Scope: code.Cluster}}),
-		"config-get": []meshValue{{Namespace: "shop", Named: meshconfig.Named{Path: "proxy.traceSampleRate", Value: 0.5, From: "shop/default"}}},
-		"config-diff": difference{
-			Changes: []meshChange{{
+		"config-get": []instance.MeshValue{{Namespace: "shop", Named: meshconfig.Named{Path: "proxy.traceSampleRate", Value: 0.5, From: "shop/default"}}},
+		"config-diff": instance.MeshDifference{
+			Changes: []instance.MeshChange{{
 				Namespace: "shop", Live: meshconfig.Named{Path: "proxy.emitStatsPod", Value: false, From: meshconfig.FromDefault},
 				File: meshconfig.Named{Path: "proxy.emitStatsPod", Value: true, From: "shop/default"},
 			}},
 			Proxies: []string{"proxy"},
 		},
-		"get-processes": []process{{Name: "envoy", PID: 7, Running: true, Log: "/state/logs/envoy.log"}},
+		"get-processes": []instance.Process{{Name: "envoy", PID: 7, Running: true, Log: "/state/logs/envoy.log"}},
 		"get-proxies": []fleet.Proxy{{
 			Peer: fleet.Peer{
 				ID: "proxy", PodUID: "uid", Node: "node", Identity: "spiffe://cluster.local/ns/aether-system/sa/coxswain-shared-proxy",
@@ -104,7 +105,7 @@ func outputs() map[string]any {
 			Denials: []top.DenialRow{{Flow: inspect.Flow{Client: "web/front", Peer: "shop/cart", Port: 8080}, Audited: true, Count: 5, PerSecond: 0.5}},
 			Total:   &top.RequestRow{Requests: 40, Failures: 10, RequestsPerSecond: 4, SuccessRate: 0.75, Security: []inspect.Security{}},
 
-			Time: at, WindowSeconds: 10, Sources: 2, Incomplete: []top.Gap{{Source: "aether-system/agent", Message: "m"}},
+			Time: at, WindowSeconds: 10, Sources: 2, Incomplete: []instance.Gap{{Source: "aether-system/agent", Message: "m"}},
 			Routes: []top.RequestRow{{
 				Flow:     inspect.Flow{Gateway: "edge/web", RouteKind: "HTTPRoute", Route: "shop/cart"},
 				Requests: 40, Failures: 10, RequestsPerSecond: 4, SuccessRate: 0.75, P50: new(0.45), P99: new(12.0), Security: []inspect.Security{inspect.MutualTLS},

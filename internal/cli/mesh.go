@@ -65,7 +65,7 @@ func (o *dnsOptions) run(ctx context.Context, out io.Writer) error {
 	if err := o.complete(ctx); err != nil {
 		return err
 	}
-	client, _, err := o.at.client()
+	client, _, err := o.at.Client()
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (o *dnsOptions) run(ctx context.Context, out io.Writer) error {
 // domains, because they are written into the Corefile.
 func (o *dnsOptions) complete(ctx context.Context) error {
 	if o.c.MeshDomain == "" {
-		installation, err := o.at.installation()
+		installation, err := o.at.Installation()
 		if err != nil {
 			return err
 		}

@@ -42,7 +42,7 @@ You need permission to list pods and create pods/portforward.`,
 			if err := checkOutput(output); err != nil {
 				return err
 			}
-			installation, err := at.installation()
+			installation, err := at.Installation()
 			if err != nil {
 				return err
 			}
@@ -93,7 +93,7 @@ func printClusters(w io.Writer, views []registrarView, now time.Time) error {
 		_, err := fmt.Fprintln(w, "The mesh spans only this cluster. To add others, set mesh.registrar.backend=etcd.")
 		return err
 	}
-	t := newTable(w, "REGISTRAR", "CLUSTER", "STATE", "SERVICES", "ENDPOINTS")
+	t := printer.NewTable(w, "REGISTRAR", "CLUSTER", "STATE", "SERVICES", "ENDPOINTS")
 	for _, v := range views {
 		for _, c := range v.Clusters {
 			state := "Current"
@@ -105,7 +105,7 @@ func printClusters(w io.Writer, views []registrarView, now time.Time) error {
 			case c.Local:
 				state = "Local"
 			}
-			row(t, v.Pod, c.Name, state, strconv.Itoa(c.Services), strconv.Itoa(c.Endpoints))
+			printer.Row(t, v.Pod, c.Name, state, strconv.Itoa(c.Services), strconv.Itoa(c.Endpoints))
 		}
 	}
 	if err := t.Flush(); err != nil {

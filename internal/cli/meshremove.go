@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/mesh/removal"
 )
 
@@ -91,7 +92,7 @@ func (o *removeOptions) check() error {
 		}
 	}
 	for _, namespace := range o.c.Namespaces {
-		if err := checkNamespace(namespace); err != nil {
+		if err := instance.CheckNamespace(namespace); err != nil {
 			errs = append(errs, fmt.Errorf("--watch-namespaces: %w", err))
 		}
 	}
@@ -102,11 +103,11 @@ func (o *removeOptions) run(ctx context.Context, out io.Writer) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	installation, err := o.at.installation()
+	installation, err := o.at.Installation()
 	if err != nil {
 		return err
 	}
-	if o.c.Client, _, err = o.at.client(); err != nil {
+	if o.c.Client, _, err = o.at.Client(); err != nil {
 		return err
 	}
 	o.c.Namespace, o.c.Out = installation.Namespace(), out

@@ -68,8 +68,8 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 	s.StringVar(&m.configMap, "configmap", "", "ConfigMap of ingress-nginx, as NAMESPACE/NAME (default: found by its labels or name, unless Aether serves the class)")
 	s.StringSliceVar(&m.c.IgnoredKeys, "ignore-key", nil, "keys of the ConfigMap to leave out")
 	s.BoolVar(&m.c.ParametersMerged, "parameters-merged", false, "confirm that the GatewayParameters have the printed client certificate settings")
-	s.StringVar(&m.source.at.kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
-	s.StringVar(&m.source.at.context, "context", "", "without files: kubeconfig context to use (default: the current context)")
+	s.StringVar(&m.source.at.Kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
+	s.StringVar(&m.source.at.Context, "context", "", "without files: kubeconfig context to use (default: the current context)")
 	s.StringVar(&m.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
 	s.BoolVar(&m.source.c.Complete, "complete", false, "with files: do not assume that missing Services and Secrets exist")
 	m.source.prefixFlag(cmd)
@@ -149,19 +149,19 @@ func (m *migration) cluster(ctx context.Context, reader *loader.Reader, stderr i
 	if why, unlisted := m.source.c.Unlisted[object.Ingress]; unlisted {
 		return nil, fmt.Errorf("list the kind %s: %s", object.Ingress, why)
 	}
-	i, err := m.source.at.dialCluster()
+	i, err := m.source.at.DialCluster()
 	if err != nil {
 		return nil, err
 	}
-	defer i.controller.Close()
+	defer i.Close()
 	configMaps := corev1.SchemeGroupVersion.WithResource("configmaps")
 	m.c.FetchConfigMap = func(n key.Name) (*corev1.ConfigMap, error) {
-		return remote.Get[corev1.ConfigMap](ctx, i.cluster, remote.Collection{Resource: configMaps, Namespace: n.Namespace}, n.Name)
+		return remote.Get[corev1.ConfigMap](ctx, i.Cluster, remote.Collection{Resource: configMaps, Namespace: n.Namespace}, n.Name)
 	}
 	if _, unlisted := m.source.c.Unlisted[object.ConfigMap]; unlisted || m.configMap != "" {
 		return documents, nil
 	}
-	labeled, err := remote.Select[corev1.ConfigMap](ctx, i.cluster, remote.Collection{Resource: configMaps}, remote.Selector{Labels: nginx.ConfigMapLabels})
+	labeled, err := remote.Select[corev1.ConfigMap](ctx, i.Cluster, remote.Collection{Resource: configMaps}, remote.Selector{Labels: nginx.ConfigMapLabels})
 	for n := range labeled {
 		o := &labeled[n]
 		k := object.Key{Kind: object.ConfigMap, Namespace: o.Namespace, Name: o.Name}

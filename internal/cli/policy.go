@@ -78,7 +78,7 @@ func (o *suggestOptions) validate() error {
 }
 
 func (o *suggestOptions) run(ctx context.Context, out, messages io.Writer) error {
-	cluster, err := o.at.installation()
+	cluster, err := o.at.Installation()
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 	"k8s.io/streaming/pkg/httpstream/spdy"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/mesh/observe"
 )
 
@@ -112,7 +113,7 @@ func TestSuggestPrintsPoliciesAfterAnInterrupt(t *testing.T) {
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	o := suggestOptions{at: target{kubeconfig: kubeconfig}, namespace: "shop", duration: duration(time.Hour)}
+	o := suggestOptions{at: target{Selector: instance.Selector{Kubeconfig: kubeconfig}}, namespace: "shop", duration: duration(time.Hour)}
 	out, messages := &strings.Builder{}, &interrupter{cancel: cancel}
 	if err := o.run(ctx, out, messages); err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/internal/proxy/cgroup"
@@ -58,7 +59,7 @@ A second Ctrl-C stops it immediately.`,
 			if err := checkResponsive(args[0]); err != nil {
 				return err
 			}
-			dir, err := env.stateDir(state, args[0])
+			dir, err := instance.StateDir(env.StateHome, state, args[0])
 			if err != nil {
 				return err
 			}

@@ -1,19 +1,19 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/yaml"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
-	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/cli/remote"
 )
 
 func statusCommand(env Environment) *cobra.Command {
@@ -60,23 +60,28 @@ Problems affect the exit status only with --check.`,
 			if err != nil {
 				return err
 			}
-			defer i.controller.Close()
-			found, err := i.findings(cmd.Context())
+			defer i.Close()
+			found, err := i.Findings(cmd.Context())
 			if err != nil {
-				return i.withoutController(cmd.Context(), cmd.OutOrStdout(), i.explain(err))
+				return withoutController(cmd.Context(), i, cmd.OutOrStdout(), i.Explain(err))
 			}
-			q, err := parseQuery(args, namespace)
+			q, err := instance.ParseQuery(args, namespace)
 			if err != nil {
 				return err
 			}
-			if found, err = found.pick(q); err != nil {
+			if found, err = found.Pick(q); err != nil {
 				return err
 			}
-			found = found.withIngressNotes()
-			if err := found.print(cmd.OutOrStdout(), t.output, q); err != nil {
+			found = found.WithIngressNotes()
+			if t.output == "json" {
+				err = printJSON(cmd.OutOrStdout(), found.WithWarnings())
+			} else {
+				err = found.Print(cmd.OutOrStdout(), q)
+			}
+			if err != nil {
 				return err
 			}
-			if n := len(found.problemLines()); check && n > 0 {
+			if n := len(found.ProblemLines()); check && n > 0 {
 				return fmt.Errorf("found %s", printer.Plural(n, "problem"))
 			}
 			return nil
@@ -88,160 +93,49 @@ Problems affect the exit status only with --check.`,
 	return cmd
 }
 
-// print writes a table of statuses, or the full status if q names an object.
-func (f findings) print(w io.Writer, output string, q query) error {
-	if output == "json" {
-		return printJSON(w, f.withWarnings())
-	}
-	if q.name == "" {
-		f.printStatuses(w, q)
-		printList(w, "", "Replicas", replicaLines(f.replicas, f.proxies))
-		printList(w, "", "Problems", f.problemLines())
-		printList(w, "", "Ignored", f.ignoredLines())
-		return nil
-	}
-	if err := printYAML(w, f.docs); err != nil {
-		return err
-	}
-	f.docs = nil // already printed in full
-	printList(w, "# ", "Problems", f.problemLines())
-	printList(w, "# ", "Ignored", f.ignoredLines())
-	return nil
-}
-
-// problem holds the fields of a source.Problem that the status command prints.
-type problem struct {
-	File     string   `json:"file,omitempty"`
-	Document int      `json:"document,omitempty"`
-	Object   string   `json:"object"`
-	Path     string   `json:"path"`
-	Message  string   `json:"message"`
-	Severity string   `json:"severity"`
-	Code     string   `json:"code,omitempty"`
-	Affects  []string `json:"affects,omitempty"`
-}
-
-// concerns returns the object that has the problem and the objects that it affects.
-func (p problem) concerns() []string { return append([]string{p.Object}, p.Affects...) }
-
-// statusEntry is an element of the JSON output.
-type statusEntry struct {
-	inspect.StatusDocument
-	Warnings []problem `json:"warnings,omitempty"`
-}
-
-// withWarnings returns each status with the warnings that concern its object.
-func (f findings) withWarnings() []statusEntry {
-	warnings := map[string][]problem{}
-	for _, p := range slice.Filter(f.problems, func(p problem) bool { return p.Severity == warning }) {
-		objects := p.concerns()
-		p.Affects = nil // a selector can affect thousands of routes
-		for _, o := range objects {
-			warnings[o] = append(warnings[o], p)
-		}
-	}
-	out := make([]statusEntry, 0, len(f.docs))
-	for _, d := range f.docs {
-		out = append(out, statusEntry{d, warnings[printer.ObjectName(d)]})
-	}
-	return out
-}
-
-// The JSON values of source.Ignored and source.Warning.
-const (
-	ignored = "Ignored"
-	warning = "Warning"
-)
-
-func (f findings) printStatuses(w io.Writer, q query) {
-	if len(f.docs)+len(f.idle) == 0 {
-		switch {
-		case q.kind != "": // the kind has only problems, which are printed after the table
-		case q.namespace != "":
-			fmt.Fprintln(w, "no object in namespace "+q.namespace+" has a status")
-		default:
-			fmt.Fprintln(w, "no object has a status: found no GatewayClass managed by Aether and no MeshConfig")
-		}
-		return
-	}
-	t := newTable(w, "OBJECT", "GENERATION", "CONDITIONS")
-	for _, d := range f.docs {
-		row(t, printer.ObjectName(d), strconv.FormatInt(d.Generation, 10), conditions(d))
-	}
-	for _, o := range f.idle {
-		row(t, o, "", "none")
-	}
-	_ = t.Flush()
-}
-
-// conditions formats the conditions of an object, or of each of its parents, on one line.
-func conditions(d inspect.StatusDocument) string {
-	parts, err := printer.Parts(d)
-	if err != nil {
-		return err.Error()
-	}
-	var out []string
-	for _, p := range parts {
-		kind, name, _ := strings.Cut(p.Part, " ")
-		switch kind {
-		case "listener": // listener problems are printed after the table
-		case "":
-			out = append(out, printer.Conditions(p.Conditions))
-		default:
-			out = append(out, name+": "+printer.Conditions(p.Conditions))
-		}
-	}
-	return strings.Join(out, "; ")
-}
-
-func printYAML(w io.Writer, docs []inspect.StatusDocument) error {
-	for i, d := range docs {
-		text, err := yaml.Marshal(d)
-		if err != nil {
-			return err
-		}
-		if i > 0 {
-			fmt.Fprintln(w, "---")
-		}
-		fmt.Fprint(w, string(text))
-	}
-	return nil
-}
-
-// printList prints a non-empty list under a heading. Every line starts with mark.
-func printList(w io.Writer, mark, what string, list []string) {
-	if len(list) == 0 {
-		return
-	}
-	fmt.Fprintf(w, "\n%s%s (%d):\n", mark, what, len(list))
-	for _, l := range list {
-		fmt.Fprintf(w, "%s  %s\n", mark, printer.OneLine(l))
-	}
-}
-
-// String formats the location and the message on one line.
-func (p problem) String() string {
-	s := p.File
-	if s == "" && p.Object == "" {
-		s = "manifest directory"
-	}
-	if p.Document > 0 {
-		s += fmt.Sprintf(" (document %d)", p.Document)
-	}
-	for _, more := range []string{p.Object, p.Path, p.Message} {
-		switch {
-		case more == "":
-		case s == "":
-			s = more
-		default:
-			s += ": " + more
-		}
-	}
-	return s
-}
-
 func printJSON(w io.Writer, v any) error {
 	enc := json.NewEncoder(w)
 	enc.SetIndent("", "  ")
 	return enc.Encode(v)
+}
+
+// withoutController prints the proxies' own view of their health after a controller query failed. The
+// returned error always includes that failure.
+func withoutController(ctx context.Context, i *instance.Instance, w io.Writer, why error) error {
+	if i.Cluster == nil || errors.Is(why, remote.ErrUnreachable) {
+		return why
+	}
+	states, err := i.QueryProxies(ctx)
+	switch {
+	case err != nil && err.Error() == why.Error(): // report a missing permission only once
+		return why
+	case err != nil || len(states) == 0:
+		return errors.Join(why, err)
+	}
+	fmt.Fprintln(w, "No controller is available. State reported by the proxies:")
+	return errors.Join(why, printProxyStates(w, states, time.Now()))
+}
+
+// printProxyStates prints a table of proxy health, with durations measured up to now.
+func printProxyStates(w io.Writer, list []instance.ProxyState, now time.Time) error {
+	t := printer.NewTable(w, "PROXY", "POD", "RESTARTS", "STATE", "REASON", "FOR", "VERSION")
+	for _, p := range list {
+		state, since := p.State.State, ""
+		if p.Err != nil {
+			state = "unknown"
+		}
+		if !p.State.Since.IsZero() {
+			since = now.Sub(p.State.Since).Round(time.Second).String()
+		}
+		printer.Row(t, p.Pod.Name, p.Pod.State, strconv.Itoa(p.Pod.Restarts), state, p.State.Reason, since, short(p.State.Version))
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	for _, p := range list {
+		if p.Err != nil {
+			fmt.Fprintf(w, "\n%s: %v\n", p.Pod.Name, p.Err)
+		}
+	}
+	return nil
 }

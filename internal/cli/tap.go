@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/tap"
-	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/process/run"
 )
 
@@ -67,25 +67,25 @@ On a cluster you need permission to list pods and create pods/portforward.`,
 }
 
 func (o *tapOptions) complete(args []string) error {
-	q, err := parseQuery(args, o.namespace)
+	q, err := instance.ParseQuery(args, o.namespace)
 	switch {
 	case err != nil:
 		return err
-	case q.name == "" || len(args) > 2:
+	case q.Name == "" || len(args) > 2:
 		return errors.New("specify a kind and a name, as in: tap route shop/cart")
 	case o.limit < 0:
 		return fmt.Errorf("--limit %d: must not be negative", o.limit)
 	}
-	name := cmp.Or(q.namespace, "default") + "/" + q.name
-	switch kind := slices.IndexFunc(tapRouteKinds, func(kind string) bool { return sameKind(kind, q.kind) }); {
+	name := cmp.Or(q.Namespace, "default") + "/" + q.Name
+	switch kind := slices.IndexFunc(tapRouteKinds, func(kind string) bool { return instance.SameKind(kind, q.Kind) }); {
 	case kind >= 0:
 		o.filter.RouteKind, o.filter.Route = tapRouteKinds[kind], name
-	case sameKind("Route", q.kind):
+	case instance.SameKind("Route", q.Kind):
 		o.filter.Route = name
-	case sameKind("Service", q.kind) || q.kind == "svc":
+	case instance.SameKind("Service", q.Kind) || q.Kind == "svc":
 		o.filter.Service = name
 	default:
-		return fmt.Errorf("cannot tap kind %q: use route, httproute, grpcroute, ingress or service", q.kind)
+		return fmt.Errorf("cannot tap kind %q: use route, httproute, grpcroute, ingress or service", q.Kind)
 	}
 	return o.filter.Validate()
 }
@@ -95,14 +95,14 @@ func (o *tapOptions) run(ctx context.Context, out, messages io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer i.controller.Close()
-	fleet := i.tap(o.filter)
+	defer i.Close()
+	fleet := newTapFleet(i, o.filter)
 	defer fleet.close() //nolint:contextcheck // the tap must also stop after an interrupt
 	batch, err := fleet.poll(ctx)
 	if err != nil {
 		return err
 	}
-	notes, err := i.checkTap(ctx, o.filter)
+	notes, err := checkTap(ctx, i, o.filter)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ type tapPrinter struct {
 	out, messages io.Writer
 
 	printed int
-	gaps    []top.Gap // those of the last batch, which are not repeated
+	gaps    []instance.Gap // those of the last batch, which are not repeated
 }
 
 func (p *tapPrinter) note(format string, args ...any) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
@@ -45,7 +46,7 @@ func tappedProxy(t *testing.T) statedir.Dir {
 
 func runTap(t *testing.T, d statedir.Dir, output, args string) (out, messages string, err error) {
 	t.Helper()
-	o := tapOptions{at: target{state: d.Root(), output: output}, limit: 1}
+	o := tapOptions{at: target{Selector: instance.Selector{StateDir: d.Root()}, output: output}, limit: 1}
 	must.NoError(t, o.complete(strings.Fields(args)))
 	var stdout, stderr strings.Builder
 	err = o.run(t.Context(), &stdout, &stderr)
@@ -75,7 +76,7 @@ func TestTapSuggestsANameThatExists(t *testing.T) {
 		inspect.StatusPath: func(*http.Request) (any, error) {
 			return inspect.Statuses{Settled: true, Idle: []string{"HTTPRoute/shop/cart", "TCPRoute/shop/db"}}, nil
 		},
-		inspect.ProblemsPath: func(*http.Request) (any, error) { return []problem{}, nil },
+		inspect.ProblemsPath: func(*http.Request) (any, error) { return []instance.Problem{}, nil },
 		inspect.ProxiesPath:  func(*http.Request) (any, error) { return []fleet.Proxy{}, nil },
 		inspect.ResourcesPath: func(*http.Request) (any, error) {
 			return []inspect.Resource{{Origin: []string{"Service/shop/basket"}}}, nil
@@ -111,8 +112,8 @@ func TestTapReportsAnOlderPodAsIncomplete(t *testing.T) {
 
 // The console closes a tap that no page shows, and polls it again when the page returns.
 func TestAClosedTapStartsAgain(t *testing.T) {
-	at := target{state: tappedProxy(t).Root()}
-	f := must.Get(at.dial())(t).tap(tap.Filter{Route: "shop/cart"})
+	at := target{Selector: instance.Selector{StateDir: tappedProxy(t).Root()}}
+	f := newTapFleet(must.Get(at.dial())(t), tap.Filter{Route: "shop/cart"})
 	for range 2 {
 		if b, err := f.poll(t.Context()); err != nil || len(b.Requests) != 2 {
 			t.Errorf("got %+v and %v, want two requests", b, err)

@@ -10,6 +10,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/model/abridge"
@@ -30,52 +32,52 @@ func tapSubject(f tap.Filter) string {
 }
 
 // checkTap returns the reasons why a tap may show nothing. It fails only if the route or Service is known not to exist.
-func (i *instance) checkTap(ctx context.Context, f tap.Filter) (notes []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
+func checkTap(ctx context.Context, i *instance.Instance, f tap.Filter) (notes []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, instance.OptionalTimeout)
 	defer cancel()
 	if f.Service != "" {
-		return i.checkTappedService(ctx, f)
+		return checkTappedService(ctx, i, f)
 	}
-	found, err := i.findings(ctx)
+	found, err := i.Findings(ctx)
 	if err != nil {
-		return i.cannotCheck(f, err), nil
+		return cannotCheck(i, f, err), nil
 	}
 	var names []string
-	for _, object := range found.objects() {
-		kind, namespace, name := splitObjectName(object)
+	for _, object := range found.Objects() {
+		kind, namespace, name := instance.SplitObjectName(object)
 		if kind != f.RouteKind && (f.RouteKind != "" || !slices.Contains(tapRouteKinds, kind)) {
 			continue
 		}
 		if names = append(names, namespace+"/"+name); namespace+"/"+name == f.Route {
-			picked, _ := found.pick(query{kind, namespace, name}) // the object exists
-			notes = append(notes, picked.problemLines()...)
+			picked, _ := found.Pick(instance.Query{Kind: kind, Namespace: namespace, Name: name}) // the object exists
+			notes = append(notes, picked.ProblemLines()...)
 		}
 	}
-	if found.settled && !slices.Contains(names, f.Route) {
+	if found.Settled && !slices.Contains(names, f.Route) {
 		return nil, errors.New(tapSubject(f) + " was not found" + alternatives(f.Route, names))
 	}
 	return notes, nil
 }
 
-func (i *instance) cannotCheck(f tap.Filter, err error) []string {
-	return []string{fmt.Sprintf("cannot check that %s exists: %v", tapSubject(f), i.explain(err))}
+func cannotCheck(i *instance.Instance, f tap.Filter, err error) []string {
+	return []string{fmt.Sprintf("cannot check that %s exists: %v", tapSubject(f), i.Explain(err))}
 }
 
 // checkTappedService asks the API server first. The controller knows only the Services that routes or the mesh use.
-func (i *instance) checkTappedService(ctx context.Context, f tap.Filter) (notes []string, err error) {
+func checkTappedService(ctx context.Context, i *instance.Instance, f tap.Filter) (notes []string, err error) {
 	var names []string
-	if i.cluster != nil {
+	if i.Cluster != nil {
 		namespace, _, _ := strings.Cut(f.Service, "/")
-		services, _ := i.cluster.Services(ctx, namespace) // the permission is optional
+		services, _ := i.Cluster.Services(ctx, namespace) // the permission is optional
 		for n := range services {
 			if names = append(names, namespace+"/"+services[n].Name); names[n] == f.Service {
-				return i.portNotes(ctx, &services[n]), nil
+				return portNotes(ctx, i, &services[n]), nil
 			}
 		}
 	}
 	var resources []inspect.Resource
-	if err := i.controller.Get(ctx, inspect.ResourcesPath, &resources); err != nil {
-		return i.cannotCheck(f, err), nil
+	if err := i.Controller.Get(ctx, inspect.ResourcesPath, &resources); err != nil {
+		return cannotCheck(i, f, err), nil
 	}
 	for _, r := range resources {
 		if r.Type == "Service" { // a record of the mesh
@@ -94,8 +96,8 @@ func (i *instance) checkTappedService(ctx context.Context, f tap.Filter) (notes 
 }
 
 // portNotes describes the ports of a Service that the mesh carries as TCP, or sends to a route.
-func (i *instance) portNotes(ctx context.Context, s *corev1.Service) (notes []string) {
-	v, _, err := readMeshView(ctx, i.cluster, s.Namespace)
+func portNotes(ctx context.Context, i *instance.Instance, s *corev1.Service) (notes []string) {
+	v, _, err := readMeshView(ctx, i.Cluster, s.Namespace)
 	if err != nil || v.settings == nil || !v.settings.MeshEnabled {
 		return nil
 	}
@@ -118,7 +120,7 @@ func alternatives(missing string, names []string) string {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	_, name, _ := strings.Cut(missing, "/")
 	if elsewhere := slice.Filter(names, func(n string) bool { return strings.HasSuffix(n, "/"+name) }); len(elsewhere) > 0 {
-		return "; did you mean " + strings.Join(abridge.List(elsewhere, maxListed), " or ") + "?"
+		return "; did you mean " + strings.Join(abridge.List(elsewhere, printer.MaxListed), " or ") + "?"
 	}
 	if nearest, found := spelling.Nearest(missing, names); found {
 		return "; did you mean " + nearest + "?"
@@ -126,5 +128,5 @@ func alternatives(missing string, names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "; available: " + strings.Join(abridge.List(names, maxListed), ", ")
+	return "; available: " + strings.Join(abridge.List(names, printer.MaxListed), ", ")
 }

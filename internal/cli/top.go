@@ -102,7 +102,7 @@ func (o *topOptions) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer i.controller.Close()
+	defer i.Close()
 	fleet := topFleet{instance: i}
 	defer fleet.monitor.Close()
 	if err := fleet.start(ctx); err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/statedir"
@@ -33,7 +34,7 @@ func fakeProxy(t *testing.T) (dir string) {
 }
 
 func TestTopReadsAStandaloneProxy(t *testing.T) {
-	o := topOptions{at: target{state: fakeProxy(t), output: "json"}, filter: top.Filter{NoServices: true}, once: true}
+	o := topOptions{at: target{Selector: instance.Selector{StateDir: fakeProxy(t)}, output: "json"}, filter: top.Filter{NoServices: true}, once: true}
 	var out strings.Builder
 	if err := o.run(t.Context(), &out); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -21,22 +22,22 @@ func (s trafficSource) Read(ctx context.Context) (traffic inspect.Traffic, err e
 
 // topFleet keeps a monitor's sources equal to the proxies and agents of an instance.
 type topFleet struct {
-	instance *instance
+	instance *instance.Instance
 	monitor  top.Monitor
-	pods     dataPlane
+	pods     instance.DataPlane
 }
 
 // start takes the first readings. It fails if no source can be read.
 func (f *topFleet) start(ctx context.Context) error {
-	if err := f.pods.start(ctx, f.instance, f.setSources); err != nil {
+	if err := f.pods.Start(ctx, f.instance, f.setSources); err != nil {
 		return err
 	}
-	return f.instance.explainProxy(f.monitor.Poll(ctx))
+	return f.instance.ExplainProxy(f.monitor.Poll(ctx))
 }
 
 // refresh takes further readings. The report is valid even with an error, and then lists the failures.
 func (f *topFleet) refresh(ctx context.Context, filter top.Filter) (top.Report, error) {
-	gaps := f.pods.refresh(ctx, f.instance, f.setSources)
+	gaps := f.pods.Refresh(ctx, f.instance, f.setSources)
 	err := f.monitor.Poll(ctx)
 	report := f.monitor.Report(time.Now(), filter)
 	report.Incomplete = append(report.Incomplete, gaps...)

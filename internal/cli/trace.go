@@ -84,8 +84,8 @@ includes a call that passes only because of audit mode.`,
 	s.StringVar(&t.from, "from", "", "caller in the mesh, as pod/NAMESPACE/NAME or serviceaccount/NAMESPACE/NAME (default: a client of a Gateway)")
 	s.StringVar(&t.failOn, "fail-on", "never", "verdict that causes exit status 1: denied, audited or never")
 	s.BoolVarP(&t.verbose, "verbose", "v", false, "list all candidates, not only the closest")
-	s.StringVar(&t.source.at.kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
-	s.StringVar(&t.source.at.context, "context", "", "without files: kubeconfig context to use (default: the current context)")
+	s.StringVar(&t.source.at.Kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
+	s.StringVar(&t.source.at.Context, "context", "", "without files: kubeconfig context to use (default: the current context)")
 	s.StringVar(&t.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
 	s.BoolVar(&t.source.c.Complete, "complete", false, "with files: do not assume that missing Services and Secrets exist")
 	s.BoolVar(&t.source.c.Standalone, "standalone", false, "with files: apply the rules of \"aetherctl standalone\", where Service selectors match nothing")
@@ -145,7 +145,7 @@ func (a *analysis) trace(ctx context.Context, in *analyze.Translation, q trace.Q
 	}
 	var installation trace.Installation
 	if s := a.settings; a.c.Live {
-		cluster, err := a.at.installation()
+		cluster, err := a.at.Installation()
 		if err != nil {
 			return nil, err
 		}

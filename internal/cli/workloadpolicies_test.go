@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
 )
@@ -41,7 +42,7 @@ func TestWorkloadPolicies(t *testing.T) {
 	} {
 		selector := map[string]string{"app": "cart"}
 		v := meshView{
-			settings: &remote.Settings{MeshEnabled: true, MeshAccess: c.byDefault, MeshHTTP: mesh.HTTPDeclared}, live: &meshLive{},
+			settings: &remote.Settings{MeshEnabled: true, MeshAccess: c.byDefault, MeshHTTP: mesh.HTTPDeclared}, live: &instance.MeshConfig{},
 			labels: map[string]map[string]string{"shop": {mesh.ManagedLabel: "true"}}, policies: podPolicies{}, egress: podPolicies{},
 			services: map[string][]*corev1.Service{"shop": {{ObjectMeta: named, Spec: corev1.ServiceSpec{Selector: selector, Ports: []corev1.ServicePort{{Port: 80}}}}}},
 		}

@@ -9,11 +9,12 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
@@ -28,9 +29,6 @@ type workloadPort struct {
 	Reason    string `json:"reason"`    // a mesh.Carriage, Headless or Unknown
 	Message   string `json:"message"`
 }
-
-// controllerTimeout limits the wait for the controller, because the command must also work while it is down.
-const controllerTimeout = 5 * time.Second
 
 // readServices adds the Services that select pods to the view.
 func (v *meshView) readServices(ctx context.Context, cluster *remote.Installation, namespace string) (warnings []string, err error) {
@@ -49,15 +47,15 @@ func (v *meshView) readServices(ctx context.Context, cluster *remote.Installatio
 
 // readController adds the routed ports and the MeshConfigs in effect to the view, if there may be a port to
 // describe. Only the controller knows them: routes of any namespace count, and so do last known good versions.
-func (v *meshView) readController(ctx context.Context, i *instance) (warnings []string) {
+func (v *meshView) readController(ctx context.Context, i *instance.Instance) (warnings []string) {
 	if len(v.services) == 0 || v.settings != nil && !v.settings.MeshEnabled {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, instance.OptionalTimeout)
 	defer cancel()
 	var err error
-	if v.live, err = i.meshConfigIn(ctx, scope.Mesh().String()); err != nil {
-		return []string{"the routes and telemetry settings that make a port HTTP are unknown: " + i.explain(err).Error()}
+	if v.live, err = i.MeshConfigIn(ctx, scope.Mesh().String()); err != nil {
+		return []string{"the routes and telemetry settings that make a port HTTP are unknown: " + i.Explain(err).Error()}
 	}
 	return nil
 }
@@ -109,8 +107,8 @@ func (v meshView) describePort(s *corev1.Service, port *corev1.ServicePort) work
 	use := mesh.PortUse{Declared: mesh.DeclaresHTTP(port), OnDemand: mode != mesh.HTTPDeclared}
 	var telemetry string
 	if v.live != nil {
-		telemetry = v.live.telemetry(s.Namespace)
-		use.Routed, use.Observed = v.live.routed[fmt.Sprintf("%s/%s/%d", s.Namespace, s.Name, port.Port)], telemetry != ""
+		telemetry = telemetryOf(v.live, s.Namespace)
+		use.Routed, use.Observed = v.live.Routed[fmt.Sprintf("%s/%s/%d", s.Namespace, s.Name, port.Port)], telemetry != ""
 	}
 	carriage := use.Carriage()
 	message := map[mesh.Carriage]string{
@@ -149,15 +147,15 @@ func (v meshView) httpMode(s *corev1.Service) (mode mesh.HTTPMode, source string
 	return mode, "the Helm value mesh.http"
 }
 
-// telemetry describes a setting that makes the agents observe the requests of a namespace, or returns "".
-func (l *meshLive) telemetry(namespace string) string {
-	if !slices.Contains(l.served[namespace], scope.Mesh().String()) { // it has no Telemetry record
+// telemetryOf describes a setting that makes the agents observe the requests of a namespace, or returns "".
+func telemetryOf(l *instance.MeshConfig, namespace string) string {
+	if !slices.Contains(l.Served[namespace], scope.Mesh().String()) { // it has no Telemetry record
 		return ""
 	}
-	switch e := l.effective(namespace); {
+	switch e := l.Effective(namespace); {
 	case e.AccessLogs.Value:
 		return "access logs are enabled in the namespace"
-	case e.Tracing.Value && l.system.OTelEndpoint != "":
+	case e.Tracing.Value && l.System.OTelEndpoint != "":
 		return "tracing is enabled in the namespace"
 	case e.EmitStatsPod.Value:
 		return "pod metrics are enabled in the namespace"
@@ -185,10 +183,10 @@ func portTable(w io.Writer, list []workload, withNamespace bool) {
 		first = 0
 	}
 	fmt.Fprintln(w)
-	row(w, []string{"NAMESPACE", "SERVICE", "PORT", "CARRIED AS", "WHY"}[first:]...)
+	printer.Row(w, []string{"NAMESPACE", "SERVICE", "PORT", "CARRIED AS", "WHY"}[first:]...)
 	for _, p := range slices.SortedFunc(maps.Keys(distinct), func(a, b namespacedPort) int {
 		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Message, b.Message))
 	}) {
-		row(w, []string{p.namespace, p.Service, strconv.Itoa(int(p.Port)), p.CarriedAs, p.Reason + ": " + p.Message}[first:]...)
+		printer.Row(w, []string{p.namespace, p.Service, strconv.Itoa(int(p.Port)), p.CarriedAs, p.Reason + ": " + p.Message}[first:]...)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/inspect"
@@ -92,7 +93,7 @@ func TestWorkloadPorts(t *testing.T) {
 			for _, edit := range c.edits {
 				edit(&f)
 			}
-			live, err := readMesh(f.config, f.records)
+			live, err := instance.ParseMeshConfig(f.config, f.records)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -115,11 +116,11 @@ func TestGetWorkloadsSaysWhatItCannotReadAboutPorts(t *testing.T) {
 	lists := map[string][]string{"/api/v1/namespaces/shop/pods": {fmt.Sprintf(pod, "web-1"), fmt.Sprintf(pod, "web-2")}}
 	expect := func(words ...string) {
 		t.Helper()
-		cluster, err := (&target{kubeconfig: apiServer(t, lists)}).dialCluster()
+		cluster, err := (instance.Selector{Kubeconfig: apiServer(t, lists)}).DialCluster()
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer cluster.controller.Close()
+		defer cluster.Close()
 		var out strings.Builder
 		list, err := listWorkloads(t.Context(), cluster, "shop", &out)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
@@ -45,13 +46,13 @@ type meshView struct {
 	removing         bool
 	policies, egress podPolicies                  // the AccessPolicies and the EgressPolicies
 	services         map[string][]*corev1.Service // those with a selector, by namespace, sorted by name
-	live             *meshLive                    // nil if unknown
+	live             *instance.MeshConfig         // nil if unknown
 }
 
 // listWorkloads lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
 // missing permissions to stderr.
-func listWorkloads(ctx context.Context, i *instance, namespace string, stderr io.Writer) ([]workload, error) {
-	cluster := i.cluster
+func listWorkloads(ctx context.Context, i *instance.Instance, namespace string, stderr io.Writer) ([]workload, error) {
+	cluster := i.Cluster
 	v, warnings, err := readMeshView(ctx, cluster, namespace)
 	if err != nil {
 		return nil, err
@@ -245,18 +246,18 @@ func workloadTable(w io.Writer, list []workload, namespace string) {
 			columns = columns[:len(columns)-1]
 		}
 	}
-	row(w, columns[first:]...)
+	printer.Row(w, columns[first:]...)
 	var reasons []string
 	for _, p := range list {
 		if p.Meshed && p.Identity == "" {
 			p.Identity = "spiffe://?/ns/" + p.Namespace + "/sa/" + p.ServiceAccount
 		}
-		row(w, []string{p.Namespace, p.Name, p.Node, p.Identity, p.MTLS, printer.OneLine(p.Reason), p.accessCell(), p.egressCell()}[first:len(columns)]...)
+		printer.Row(w, []string{p.Namespace, p.Name, p.Node, p.Identity, p.MTLS, printer.OneLine(p.Reason), p.accessCell(), p.egressCell()}[first:len(columns)]...)
 		if p.Reason != "" {
 			reasons = append(reasons, p.Reason+": "+p.Message)
 		}
 	}
 	portTable(w, list, namespace == "")
 	slices.Sort(reasons)
-	printList(w, "", "Reasons", slices.Compact(reasons))
+	printer.List(w, "", "Reasons", slices.Compact(reasons))
 }

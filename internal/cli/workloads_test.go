@@ -8,12 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/internal/model/meshconfig"
-	"aether.io/aether/internal/process/inspect"
 )
 
 func TestWorkloadReasons(t *testing.T) {
@@ -109,28 +106,5 @@ func TestAgentsAreShownWithTheirNodes(t *testing.T) {
 	proxyTable(&without, list[:1])
 	if !strings.Contains(with.String(), "LAGGARD\tNODE\n") || !strings.HasSuffix(with.String(), "\tn2\n") || strings.Contains(without.String(), "n1") {
 		t.Errorf("with an agent:\n%s\nwithout:\n%s", &with, &without)
-	}
-	if got := (findings{lagging: list[1:]}).problemLines(); !strings.HasPrefix(got[0], "agent agent-x on node n2: out of date") {
-		t.Errorf("status reports %q", got)
-	}
-}
-
-func TestMeshConfigOfAManagedNamespaceAffectsAgents(t *testing.T) {
-	live, err := readMesh(inspect.Config{ReleaseNamespace: "aether-system"}, []inspect.Resource{{Scope: "Mesh", Type: "Telemetry", Name: "shop"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := strings.Join(live.namespaces(), " "); got != "aether-system shop" {
-		t.Errorf("config get covers %s", got)
-	}
-	agents := []fleet.Proxy{{Peer: fleet.Peer{ID: "agent"}, ScopeName: "Mesh"}}
-	for namespace, want := range map[string]int{"shop": 1, "aether-system": 1, "blog": 0} {
-		spec, _, err := meshconfig.Parse([]byte(`{"proxy":{"emitStatsPod":true}}`))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if d := live.compare(map[string]*configv1.MeshConfig{namespace: newMesh(namespace, spec)}, agents); len(d.Proxies) != want {
-			t.Errorf("a MeshConfig in %s affects %v", namespace, d.Proxies)
-		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/model/object"
@@ -20,7 +21,7 @@ type requestLog struct {
 	requests   []request // newest first
 	seen       int
 	dropped    int
-	incomplete []top.Gap
+	incomplete []instance.Gap
 }
 
 type request struct {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/cli/console/diagram"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/top"
 )
 
@@ -60,7 +61,7 @@ func (c *Console) readTraffic(ctx context.Context, p *page) *trafficHistory {
 // isMeasured reports whether a lack of rows means a lack of traffic.
 func (h *trafficHistory) isMeasured() bool { return h.Sources > 0 }
 
-func noteGaps(p *page, gaps []top.Gap) {
+func noteGaps(p *page, gaps []instance.Gap) {
 	for _, g := range gaps {
 		p.note(warning, "The traffic of %s is missing in part or in full: %s", g.Source, g.Message)
 	}

@@ -1,4 +1,4 @@
-// Package printer formats object statuses and their problems as text for a terminal. It does no I/O.
+// Package printer formats object statuses and their problems as text for a terminal. It queries nothing.
 package printer
 
 import (

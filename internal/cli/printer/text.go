@@ -32,3 +32,6 @@ func Plural(n int, one string) string {
 	}
 	return fmt.Sprintf("%d %ss", n, one)
 }
+
+// MaxListed limits the number of names listed in one message.
+const MaxListed = 10

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -30,13 +30,13 @@ type Filter = inspect.RequestFilter
 type Batch struct {
 	Requests   []inspect.Request `json:"requests"` // oldest first
 	Dropped    uint64            `json:"dropped"`  // matching requests that did not fit in a proxy's buffer
-	Incomplete []top.Gap         `json:"incomplete"`
+	Incomplete []instance.Gap    `json:"incomplete"`
 }
 
 // Reader reads one tap from a set of proxies and agents. It is not safe for concurrent use.
 type Reader struct {
 	query   inspect.TapQuery
-	sources top.Pool[*source]
+	sources instance.Pool[*source]
 }
 
 type source struct {
@@ -63,14 +63,14 @@ func (r *Reader) SetSources(byName map[string]*inspect.Client) {
 // Poll reads each source once, which starts or prolongs its tap. It returns an error if the filter is invalid or all
 // sources fail. The Batch then lists the failures.
 func (r *Reader) Poll(ctx context.Context) (Batch, error) {
-	b := Batch{Requests: []inspect.Request{}, Incomplete: []top.Gap{}}
+	b := Batch{Requests: []inspect.Request{}, Incomplete: []instance.Gap{}}
 	if err := r.query.Filter.Validate(); err != nil {
 		return b, err
 	}
 	err := r.sources.Poll(func(s *source) error { return s.read(ctx, r.query) })
 	for name, s := range r.sources.All() {
 		if gap := s.gap(); gap != "" {
-			b.Incomplete = append(b.Incomplete, top.Gap{Source: name, Message: gap})
+			b.Incomplete = append(b.Incomplete, instance.Gap{Source: name, Message: gap})
 		}
 		b.Requests, b.Dropped = append(b.Requests, s.reading.Requests...), b.Dropped+s.reading.Dropped
 	}

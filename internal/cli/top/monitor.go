@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -19,7 +20,7 @@ type Source interface {
 }
 
 // Monitor holds the recent readings of sources. The zero value has none. It is not safe for concurrent use.
-type Monitor struct{ sources Pool[*source] }
+type Monitor struct{ sources instance.Pool[*source] }
 
 type source struct {
 	Source
@@ -52,11 +53,11 @@ func (m *Monitor) Poll(ctx context.Context) error {
 
 // Report returns the figures as of the last Poll.
 func (m *Monitor) Report(now time.Time, f Filter) Report {
-	r := Report{Time: now, Incomplete: []Gap{}}
+	r := Report{Time: now, Incomplete: []instance.Gap{}}
 	sums := newTables(f)
 	for name, s := range m.sources.All() {
 		if gap := s.gap(); gap != "" {
-			r.Incomplete = append(r.Incomplete, Gap{Source: name, Message: gap})
+			r.Incomplete = append(r.Incomplete, instance.Gap{Source: name, Message: gap})
 		}
 		if s.err == nil && len(s.steps) > 0 {
 			sums.addWindow(&s.window)

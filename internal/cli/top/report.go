@@ -7,15 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/process/inspect"
 )
 
 // Report is one refresh of "aetherctl top". Rows are sorted by their rate, highest first.
 type Report struct {
-	Time          time.Time `json:"time"`
-	WindowSeconds float64   `json:"windowSeconds"` // the longest period that a source's figures cover
-	Sources       int       `json:"sources"`       // proxies and agents that the figures include
-	Incomplete    []Gap     `json:"incomplete"`
+	Time          time.Time      `json:"time"`
+	WindowSeconds float64        `json:"windowSeconds"` // the longest period that a source's figures cover
+	Sources       int            `json:"sources"`       // proxies and agents that the figures include
+	Incomplete    []instance.Gap `json:"incomplete"`
 
 	Routes   []RequestRow    `json:"routes,omitzero"`
 	Services []RequestRow    `json:"services,omitzero"`
@@ -23,12 +24,6 @@ type Report struct {
 	Denials  []DenialRow     `json:"denials,omitzero"`
 	// Total sums the HTTP and gRPC requests in the filter's namespaces. Its Flow is empty. It is nil without requests.
 	Total *RequestRow `json:"total,omitempty"`
-}
-
-// Gap names a source whose traffic the figures omit, wholly or in part.
-type Gap struct {
-	Source  string `json:"source"`
-	Message string `json:"message"`
 }
 
 // RequestRow holds the HTTP and gRPC figures of a route, or of a caller and a Service or an outside host.

@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -39,7 +40,7 @@ func (r Report) Screen(width, height int) string {
 func (r Report) lines(limit int) []string {
 	out := []string{fmt.Sprintf("%s  last %.0f s from %s", r.Time.Format(time.TimeOnly), r.WindowSeconds, printer.Plural(r.Sources, "Envoy"))}
 	if len(r.Incomplete) > 0 {
-		out = append(out, section(r.Incomplete, limit, []string{"INCOMPLETE", "REASON"}, func(g Gap) []string { return []string{g.Source, g.Message} })...)
+		out = append(out, section(r.Incomplete, limit, []string{"INCOMPLETE", "REASON"}, func(g instance.Gap) []string { return []string{g.Source, g.Message} })...)
 	}
 	if len(r.Routes)+len(r.Services)+len(r.TCP)+len(r.Denials) == 0 {
 		return append(out, "", "No traffic.")
