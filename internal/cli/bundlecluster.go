@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
@@ -53,11 +54,11 @@ func (c *collector) startCluster(ctx context.Context) error {
 	c.tasks.Go(func() {
 		if settings, err := cluster.Settings(ctx); err != nil || settings.MeshEnabled {
 			c.report(ctx, "workloads.json", func(warnings io.Writer) (any, error) {
-				list, err := listWorkloads(ctx, c.instance, "", warnings)
+				list, err := workload.List(ctx, c.instance, "", warnings)
 				if apierrors.IsForbidden(err) {
 					err = &remote.PermissionError{Verb: "list", Resource: "pods"}
 				}
-				return slice.Filter(list, func(w workload) bool {
+				return slice.Filter(list, func(w workload.Pod) bool {
 					return w.Reason != string(mesh.NamespaceNotManaged) && w.Reason != string(mesh.SystemNamespace)
 				}), err
 			})

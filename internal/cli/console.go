@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/cli/console"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/top"
 )
 
 // consoleQPS lets the console list a large cluster in seconds. Its feeds pause between loads.
@@ -62,8 +63,8 @@ func (o *consoleOptions) run(ctx context.Context, out, stderr io.Writer) error {
 	if i.Cluster == nil && !i.Running() {
 		return i.NotRunning()
 	}
-	source := &consoleSource{instance: i, at: o.at, fleet: topFleet{instance: i}}
-	defer source.fleet.monitor.Close()
+	source := &consoleSource{instance: i, at: o.at, fleet: top.NewSession(i)}
+	defer source.fleet.Close()
 	c, err := console.New(source.functions())
 	if err != nil {
 		return err

@@ -4,12 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
-
-	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/utils/ptr"
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/console"
@@ -20,6 +16,7 @@ import (
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/mesh"
@@ -31,7 +28,7 @@ type consoleSource struct {
 	instance *instance.Instance
 	at       target
 
-	fleet     topFleet
+	fleet     *top.Session
 	measuring bool // fleet has started
 }
 
@@ -39,8 +36,8 @@ func (s *consoleSource) functions() console.Source {
 	source := console.Source{
 		Location: s.location(), Status: s.status, Components: s.components, Objects: s.objects, Traffic: s.traffic,
 		Tap: func(filter tap.Filter) console.Tap {
-			f := newTapFleet(s.instance, filter)
-			return console.Tap{Poll: f.poll, Close: f.close}
+			f := tap.NewSession(s.instance, filter)
+			return console.Tap{Poll: f.Poll, Close: f.Close}
 		},
 	}
 	if s.instance.Cluster != nil {
@@ -156,9 +153,9 @@ func warningLines(stderr string) (lines []string) {
 
 func (s *consoleSource) traffic(ctx context.Context) (top.Report, error) {
 	if s.measuring {
-		return s.fleet.refresh(ctx, top.Filter{})
+		return s.fleet.Refresh(ctx, top.Filter{})
 	}
-	err := s.fleet.start(ctx)
+	err := s.fleet.Start(ctx)
 	s.measuring = err == nil
 	return top.Report{}, err
 }
@@ -173,12 +170,12 @@ func (s *consoleSource) checks(ctx context.Context) (check.Report, error) {
 
 func (s *consoleSource) workloads(ctx context.Context, namespace string) (console.Workloads, error) {
 	var warnings strings.Builder
-	list, err := listWorkloads(ctx, s.instance, namespace, &warnings)
+	list, err := workload.List(ctx, s.instance, namespace, &warnings)
 	if err != nil {
 		return console.Workloads{}, err
 	}
 	out := console.Workloads{Warnings: warningLines(warnings.String())}
-	if out.Unready, err = unreadyServices(ctx, s.instance.Cluster, namespace); err != nil {
+	if out.Unready, err = workload.UnreadyServices(ctx, s.instance.Cluster, namespace); err != nil {
 		out.Warnings = append(out.Warnings, "Services without endpoints are unknown: "+err.Error())
 	}
 	for _, w := range list {
@@ -191,16 +188,4 @@ func (s *consoleSource) workloads(ctx context.Context, namespace string) (consol
 		out.Pods = append(out.Pods, pod)
 	}
 	return out, nil
-}
-
-// unreadyServices returns the sorted names of the Services whose EndpointSlices have no ready endpoint.
-func unreadyServices(ctx context.Context, cluster *remote.Installation, namespace string) ([]string, error) {
-	in := remote.Collection{Resource: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), Namespace: namespace}
-	list, err := remote.Select[discoveryv1.EndpointSlice](ctx, cluster, in, remote.Selector{Labels: discoveryv1.LabelServiceName})
-	ready := map[string]bool{}
-	for _, s := range list {
-		name := s.Labels[discoveryv1.LabelServiceName]
-		ready[name] = ready[name] || slices.ContainsFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) })
-	}
-	return slice.Filter(slices.Sorted(maps.Keys(ready)), func(name string) bool { return !ready[name] }), err
 }

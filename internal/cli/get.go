@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
@@ -155,7 +156,7 @@ func (o *getOptions) workloads(ctx context.Context, i *instance.Instance, stderr
 			return nil, nil, fmt.Errorf("kubeconfig: %w", err)
 		}
 	}
-	v, err := listWorkloads(ctx, i, o.namespace, stderr)
+	v, err := workload.List(ctx, i, o.namespace, stderr)
 	return v, func(w io.Writer) { workloadTable(w, v, o.namespace) }, err
 }
 

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/top"
+	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
@@ -74,11 +75,11 @@ func outputs() map[string]any {
 				Checks: []fleet.Check{{Name: "envoy", State: "Ready", Reason: "Connected", Since: at}},
 			},
 		}},
-		"get-workloads": []workload{{
+		"get-workloads": []workload.Pod{{
 			Namespace: "shop", Name: "web-1", Node: "node", ServiceAccount: "web", Meshed: true, Identity: "spiffe://cluster.local/ns/shop/sa/web",
-			MTLS: "strict", Reason: reasonNoAgent, Message: "m",
+			MTLS: "strict", Reason: "NoReadyAgent", Message: "m",
 			Policies: []string{"a"}, AuditedPolicies: []string{"a"}, EgressPolicies: []string{"e"}, AuditedEgressPolicies: []string{"e"}, DefaultAccess: "deny",
-			Ports: []workloadPort{{Service: "web", Port: 80, CarriedAs: "TCP", Reason: "OnDemand", Message: "m"}},
+			Ports: []workload.Port{{Service: "web", Port: 80, CarriedAs: "TCP", Reason: "OnDemand", Message: "m"}},
 		}},
 		"get-resources": []inspect.Resource{{Scope: "shared", Type: "Cluster", Name: "default/shop/80", Hash: "0e", Bytes: 3, Origin: []string{"Service/default/shop"}}},
 		"get-identity": inspect.Identity{

@@ -10,15 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"aether.io/aether/internal/envoy/hcm"
-	"aether.io/aether/internal/process/run"
-)
-
-const (
-	// suggestInterval is the time between readings of the agents and of the namespace's pods.
-	suggestInterval = 5 * time.Second
-	// lastReadingTimeout limits the reading after the period, which an interrupt does not cancel.
-	lastReadingTimeout = 20 * time.Second
+	"aether.io/aether/internal/cli/suggest"
 )
 
 func policyCommand() *cobra.Command {
@@ -82,24 +74,13 @@ func (o *suggestOptions) run(ctx context.Context, out, messages io.Writer) error
 	if err != nil {
 		return err
 	}
-	w, err := startWatch(ctx, cluster, o.namespace)
+	w, err := suggest.StartWatch(ctx, cluster, o.namespace)
 	if err != nil {
 		return err
 	}
-	defer w.close()
-	from := time.Now()
+	defer w.Close()
 	fmt.Fprintf(messages, "Watching namespace %s for %s. Press Ctrl-C to stop early.\n", o.namespace, &o.duration)
-	period, stop := context.WithTimeout(ctx, time.Duration(o.duration))
-	defer stop()
-	for run.Sleep(period, suggestInterval) == nil {
-		w.poll(period, false)
-	}
-	to := time.Now()
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastReadingTimeout)
-	defer cancel()
-	_ = run.Sleep(last, 2*hcm.CallLogWait) // last outlasts it
-	w.poll(last, true)
-	result := w.survey.Result(from, to)
+	result := w.Run(ctx, time.Duration(o.duration))
 	text, err := result.YAML()
 	if err != nil {
 		return err

@@ -77,9 +77,9 @@ func (o *tapOptions) complete(args []string) error {
 		return fmt.Errorf("--limit %d: must not be negative", o.limit)
 	}
 	name := cmp.Or(q.Namespace, "default") + "/" + q.Name
-	switch kind := slices.IndexFunc(tapRouteKinds, func(kind string) bool { return instance.SameKind(kind, q.Kind) }); {
+	switch kind := slices.IndexFunc(tap.RouteKinds, func(kind string) bool { return instance.SameKind(kind, q.Kind) }); {
 	case kind >= 0:
-		o.filter.RouteKind, o.filter.Route = tapRouteKinds[kind], name
+		o.filter.RouteKind, o.filter.Route = tap.RouteKinds[kind], name
 	case instance.SameKind("Route", q.Kind):
 		o.filter.Route = name
 	case instance.SameKind("Service", q.Kind) || q.Kind == "svc":
@@ -96,13 +96,13 @@ func (o *tapOptions) run(ctx context.Context, out, messages io.Writer) error {
 		return err
 	}
 	defer i.Close()
-	fleet := newTapFleet(i, o.filter)
-	defer fleet.close() //nolint:contextcheck // the tap must also stop after an interrupt
-	batch, err := fleet.poll(ctx)
+	session := tap.NewSession(i, o.filter)
+	defer session.Close() //nolint:contextcheck // the tap must also stop after an interrupt
+	batch, err := session.Poll(ctx)
 	if err != nil {
 		return err
 	}
-	notes, err := checkTap(ctx, i, o.filter)
+	notes, err := tap.Check(ctx, i, o.filter)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (o *tapOptions) run(ctx context.Context, out, messages io.Writer) error {
 	for _, note := range notes {
 		p.note("%s", note)
 	}
-	if p.note("waiting for the requests of %s", tapSubject(o.filter)); o.at.output == "" {
+	if p.note("waiting for the requests of %s", tap.Subject(o.filter)); o.at.output == "" {
 		fmt.Fprintln(out, tap.Header(o.filter))
 	}
 	for {
@@ -118,7 +118,7 @@ func (o *tapOptions) run(ctx context.Context, out, messages io.Writer) error {
 			return err
 		}
 		_ = run.Sleep(ctx, tapInterval) // ctx is checked below
-		batch, _ = fleet.poll(ctx)      // the batch lists the failures
+		batch, _ = session.Poll(ctx)    // the batch lists the failures
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -113,12 +113,12 @@ func TestTapReportsAnOlderPodAsIncomplete(t *testing.T) {
 // The console closes a tap that no page shows, and polls it again when the page returns.
 func TestAClosedTapStartsAgain(t *testing.T) {
 	at := target{Selector: instance.Selector{StateDir: tappedProxy(t).Root()}}
-	f := newTapFleet(must.Get(at.dial())(t), tap.Filter{Route: "shop/cart"})
+	f := tap.NewSession(must.Get(at.dial())(t), tap.Filter{Route: "shop/cart"})
 	for range 2 {
-		if b, err := f.poll(t.Context()); err != nil || len(b.Requests) != 2 {
+		if b, err := f.Poll(t.Context()); err != nil || len(b.Requests) != 2 {
 			t.Errorf("got %+v and %v, want two requests", b, err)
 		}
-		f.close()
+		f.Close()
 	}
 }
 

@@ -103,9 +103,9 @@ func (o *topOptions) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	defer i.Close()
-	fleet := topFleet{instance: i}
-	defer fleet.monitor.Close()
-	if err := fleet.start(ctx); err != nil {
+	session := top.NewSession(i)
+	defer session.Close()
+	if err := session.Start(ctx); err != nil {
 		return err
 	}
 	o.announce(out)
@@ -116,7 +116,7 @@ func (o *topOptions) run(ctx context.Context, out io.Writer) error {
 			return ctx.Err()
 		case <-time.After(time.Duration(o.interval)):
 		}
-		report, err := fleet.refresh(ctx, o.filter)
+		report, err := session.Refresh(ctx, o.filter)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

@@ -1,5 +1,5 @@
 // Package suggest derives least-privilege policies from the traffic that the agents have seen in a namespace. It
-// implements "aetherctl policy suggest", except for its I/O: the caller fills a Survey, and prints its Result.
+// implements "aetherctl policy suggest": a [Watch] does all I/O and fills a [Survey], which computes the [Result].
 package suggest
 
 import (

@@ -1,4 +1,4 @@
-package cli
+package workload
 
 import (
 	"fmt"
@@ -109,34 +109,4 @@ func TestWorkloadPorts(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestGetWorkloadsSaysWhatItCannotReadAboutPorts(t *testing.T) {
-	const pod = `{"metadata":{"namespace":"shop","name":%q,"labels":{"app":"web"}},"status":{"conditions":[{"type":"aether.io/Meshed","status":"True"}]}}`
-	lists := map[string][]string{"/api/v1/namespaces/shop/pods": {fmt.Sprintf(pod, "web-1"), fmt.Sprintf(pod, "web-2")}}
-	expect := func(words ...string) {
-		t.Helper()
-		cluster, err := (instance.Selector{Kubeconfig: apiServer(t, lists)}).DialCluster()
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer cluster.Close()
-		var out strings.Builder
-		list, err := listWorkloads(t.Context(), cluster, "shop", &out)
-		if err != nil {
-			t.Fatal(err)
-		}
-		workloadTable(&out, list, "shop")
-		for _, want := range words {
-			if strings.Count(out.String(), want) != 1 {
-				t.Errorf("want %q once in:\n%s", want, &out)
-			}
-		}
-	}
-	expect("web-1", "Service ports are not shown: you need permission to list services in namespace shop")
-	lists["/api/v1/namespaces/shop/services"] = []string{
-		`{"metadata":{"namespace":"shop","name":"web","labels":{"aether.io/http":"declared"}},"spec":{"selector":{"app":"web"},"ports":[{"name":"http","port":80},{"port":5432}]}}`,
-		`{"metadata":{"namespace":"shop","name":"selectorless"},"spec":{"ports":[{"port":5432}]}}`,
-	}
-	expect("make a port HTTP are unknown", "\n\nSERVICE\tPORT\tCARRIED AS\tWHY\nweb\t80\tHTTP\tDeclared: ", "\t5432\tunknown\tUnknown: ")
 }

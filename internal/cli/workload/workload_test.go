@@ -1,7 +1,6 @@
-package cli
+package workload
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
@@ -9,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -75,36 +73,5 @@ func TestWorkloadReasons(t *testing.T) {
 				t.Errorf("identity %q of a pod with meshed=%t", w.Identity, w.Meshed)
 			}
 		})
-	}
-}
-
-func TestMeshUsageErrors(t *testing.T) {
-	for args, want := range map[string]string{
-		"get workloads --state-dir " + t.TempDir(): "standalone mode has no mesh",
-		"get workloads -n Shop":                    "did you mean shop?",
-		"get workloads -n a -A":                    "none of the others can be",
-		"get proxies -A":                           "apply only to workloads",
-		"mesh remov":                               "did you mean remove?",
-		"mesh remove --drain -1s":                  "--drain must not be negative",
-		"mesh remove --timeout 0s":                 "--timeout must be positive",
-		"mesh remove --cni-bin-dir bin":            "not an absolute path",
-		"mesh remove --image-pull-policy always":   "use Always, IfNotPresent or Never",
-		"mesh remove --watch-namespaces a,,b":      `"" is not a valid namespace name`,
-		"mesh dns --mesh-domain a}b":               "is not a DNS name",
-	} {
-		wantError(t, args, want)
-	}
-}
-
-func TestAgentsAreShownWithTheirNodes(t *testing.T) {
-	list := []fleet.Proxy{
-		{Peer: fleet.Peer{ID: "shared", Node: "n1"}, ScopeName: "SharedPool"},
-		{Peer: fleet.Peer{ID: "agent-x", Node: "n2"}, ScopeName: "Mesh", Laggard: fleet.LagNoAck},
-	}
-	var with, without bytes.Buffer
-	proxyTable(&with, list)
-	proxyTable(&without, list[:1])
-	if !strings.Contains(with.String(), "LAGGARD\tNODE\n") || !strings.HasSuffix(with.String(), "\tn2\n") || strings.Contains(without.String(), "n1") {
-		t.Errorf("with an agent:\n%s\nwithout:\n%s", &with, &without)
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package suggest
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -16,13 +17,19 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/suggest"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/process/run"
 )
 
 const (
+	// interval is the time between readings of the agents and of the namespace's pods.
+	interval = 5 * time.Second
+	// lastReadingTimeout limits the reading after the period, which an interrupt does not cancel.
+	lastReadingTimeout = 20 * time.Second
+
 	maxReportBytes = 32 << 20
 	// parallelAgents is high, because a watch expires if unreachable agents delay its next reading for too long.
 	parallelAgents = 64
@@ -30,18 +37,18 @@ const (
 	maxCallerLookups = 20
 )
 
-// namespaceWatch fills a Survey from the API server and the agents.
-type namespaceWatch struct {
+// Watch fills a Survey from the API server and the agents.
+type Watch struct {
 	cluster         *remote.Installation
 	namespace, name string
-	survey          *suggest.Survey
+	survey          *Survey
 
 	agents      map[string]*inspect.Client // by pod and node
 	needsOwners bool
 }
 
-// startWatch makes the agents record. It fails unless one of them answers.
-func startWatch(ctx context.Context, cluster *remote.Installation, namespace string) (*namespaceWatch, error) {
+// StartWatch makes the agents record. It fails unless one of them answers. The caller must close the Watch.
+func StartWatch(ctx context.Context, cluster *remote.Installation, namespace string) (*Watch, error) {
 	settings, err := cluster.Settings(ctx)
 	if err != nil {
 		return nil, err
@@ -57,28 +64,45 @@ func startWatch(ctx context.Context, cluster *remote.Installation, namespace str
 	} else if apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("namespace %s does not exist", namespace)
 	}
-	w := &namespaceWatch{
-		cluster: cluster, namespace: namespace, name: rand.Text(), survey: suggest.New(namespace, settings.TrustDomain),
+	w := &Watch{
+		cluster: cluster, namespace: namespace, name: rand.Text(), survey: New(namespace, settings.TrustDomain),
 		agents: map[string]*inspect.Client{}, needsOwners: true,
 	}
 	if err := cmp.Or(w.listPods(ctx), w.listPolicies(ctx), w.listAgents(ctx)); err != nil {
 		return nil, err
 	}
 	if err := w.readAgents(ctx, false); !w.survey.HasReport() {
-		w.close()
+		w.Close()
 		return nil, cmp.Or(err, fmt.Errorf("found no agent pods in %s", cluster.Location()))
 	}
 	return w, nil
 }
 
-func (w *namespaceWatch) close() {
+// Run watches for a duration, or until ctx is done. It then takes a last reading, and returns the policies.
+func (w *Watch) Run(ctx context.Context, duration time.Duration) *Result {
+	from := time.Now()
+	period, stop := context.WithTimeout(ctx, duration)
+	defer stop()
+	for run.Sleep(period, interval) == nil {
+		w.poll(period, false)
+	}
+	to := time.Now()
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastReadingTimeout)
+	defer cancel()
+	_ = run.Sleep(last, 2*hcm.CallLogWait) // last outlasts it
+	w.poll(last, true)
+	return w.survey.Result(from, to)
+}
+
+// Close closes the connections to the agents.
+func (w *Watch) Close() {
 	for _, client := range w.agents {
 		client.Close()
 	}
 }
 
 // poll takes further readings. With last, the agents stop recording.
-func (w *namespaceWatch) poll(ctx context.Context, last bool) {
+func (w *Watch) poll(ctx context.Context, last bool) {
 	note := func(what string, err error) {
 		if err != nil && (last || ctx.Err() == nil) {
 			w.survey.AddGap(fmt.Sprintf("could not always list %s: %v", what, err))
@@ -93,7 +117,7 @@ func (w *namespaceWatch) poll(ctx context.Context, last bool) {
 	w.nameCallers(ctx)
 }
 
-func (w *namespaceWatch) listPods(ctx context.Context) error {
+func (w *Watch) listPods(ctx context.Context) error {
 	err := w.cluster.VisitPods(ctx, w.namespace, func(p *corev1.Pod) { w.needsOwners = w.survey.AddPod(p) || w.needsOwners })
 	if err != nil || !w.needsOwners {
 		return err
@@ -107,7 +131,7 @@ func (w *namespaceWatch) listPods(ctx context.Context) error {
 		{"batch", "cronjobs", "CronJob"},
 	} {
 		resource := schema.GroupVersionResource{Group: c.group, Version: "v1", Resource: c.resource}
-		owners, err := remote.Select[suggest.Owner](ctx, w.cluster, remote.Collection{Resource: resource, Namespace: w.namespace}, remote.Selector{})
+		owners, err := remote.Select[Owner](ctx, w.cluster, remote.Collection{Resource: resource, Namespace: w.namespace}, remote.Selector{})
 		if err != nil {
 			return err
 		}
@@ -120,7 +144,7 @@ func (w *namespaceWatch) listPods(ctx context.Context) error {
 	return nil
 }
 
-func (w *namespaceWatch) listPolicies(ctx context.Context) error {
+func (w *Watch) listPolicies(ctx context.Context) error {
 	type policy struct {
 		Metadata struct {
 			Name string `json:"name"`
@@ -142,7 +166,7 @@ func (w *namespaceWatch) listPolicies(ctx context.Context) error {
 }
 
 // listAgents includes all nodes, because a pod of the namespace can start on any.
-func (w *namespaceWatch) listAgents(ctx context.Context) error {
+func (w *Watch) listAgents(ctx context.Context) error {
 	pods, err := w.cluster.Agents(ctx)
 	if err != nil {
 		return err
@@ -166,7 +190,7 @@ func (w *namespaceWatch) listAgents(ctx context.Context) error {
 }
 
 // readAgents returns the first failure.
-func (w *namespaceWatch) readAgents(ctx context.Context, last bool) (first error) {
+func (w *Watch) readAgents(ctx context.Context, last bool) (first error) {
 	names := slices.Sorted(maps.Keys(w.agents))
 	reports, errs := make([]observe.Report, len(names)), make([]error, len(names))
 	var all errgroup.Group
@@ -188,7 +212,7 @@ func (w *namespaceWatch) readAgents(ctx context.Context, last bool) (first error
 }
 
 // nameCallers looks for the pods of plaintext callers while they exist. Without permission, callers stay addresses.
-func (w *namespaceWatch) nameCallers(ctx context.Context) {
+func (w *Watch) nameCallers(ctx context.Context) {
 	unnamed := w.survey.UnnamedCallers()
 	for _, ip := range unnamed[:min(len(unnamed), maxCallerLookups)] {
 		pods := remote.Collection{Resource: corev1.SchemeGroupVersion.WithResource("pods")}

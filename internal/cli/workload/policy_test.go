@@ -1,4 +1,4 @@
-package cli
+package workload
 
 import (
 	"strings"
@@ -51,7 +51,7 @@ func TestWorkloadPolicies(t *testing.T) {
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Labels: selector},
 			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: mesh.Condition, Status: corev1.ConditionTrue}}},
 		})
-		if got := strings.Join([]string{w.MTLS, w.accessCell(), w.egressCell(), w.Ports[0].Message}, "|"); !strings.HasPrefix(got, c.want) {
+		if got := strings.Join([]string{w.MTLS, w.AccessSummary(), w.EgressSummary(), w.Ports[0].Message}, "|"); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

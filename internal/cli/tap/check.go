@@ -1,4 +1,4 @@
-package cli
+package tap
 
 import (
 	"cmp"
@@ -13,30 +13,30 @@ import (
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/slice"
-	"aether.io/aether/internal/cli/tap"
+	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/spelling"
 	"aether.io/aether/internal/process/inspect"
 )
 
-// tapRouteKinds lists the kinds of routes that have requests.
-var tapRouteKinds = []string{"HTTPRoute", "GRPCRoute", "Ingress"}
+// RouteKinds lists the kinds of routes that have requests.
+var RouteKinds = []string{"HTTPRoute", "GRPCRoute", "Ingress"}
 
-// tapSubject names the route or Service of a filter in a message.
-func tapSubject(f tap.Filter) string {
+// Subject names the route or Service of a filter in a message.
+func Subject(f Filter) string {
 	if f.Service != "" {
 		return "Service " + f.Service
 	}
 	return cmp.Or(f.RouteKind, "route") + " " + f.Route
 }
 
-// checkTap returns the reasons why a tap may show nothing. It fails only if the route or Service is known not to exist.
-func checkTap(ctx context.Context, i *instance.Instance, f tap.Filter) (notes []string, err error) {
+// Check returns the reasons why a tap may show nothing. It fails only if the route or Service is known not to exist.
+func Check(ctx context.Context, i *instance.Instance, f Filter) (notes []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, instance.OptionalTimeout)
 	defer cancel()
 	if f.Service != "" {
-		return checkTappedService(ctx, i, f)
+		return checkService(ctx, i, f)
 	}
 	found, err := i.Findings(ctx)
 	if err != nil {
@@ -45,7 +45,7 @@ func checkTap(ctx context.Context, i *instance.Instance, f tap.Filter) (notes []
 	var names []string
 	for _, object := range found.Objects() {
 		kind, namespace, name := instance.SplitObjectName(object)
-		if kind != f.RouteKind && (f.RouteKind != "" || !slices.Contains(tapRouteKinds, kind)) {
+		if kind != f.RouteKind && (f.RouteKind != "" || !slices.Contains(RouteKinds, kind)) {
 			continue
 		}
 		if names = append(names, namespace+"/"+name); namespace+"/"+name == f.Route {
@@ -54,17 +54,17 @@ func checkTap(ctx context.Context, i *instance.Instance, f tap.Filter) (notes []
 		}
 	}
 	if found.Settled && !slices.Contains(names, f.Route) {
-		return nil, errors.New(tapSubject(f) + " was not found" + alternatives(f.Route, names))
+		return nil, errors.New(Subject(f) + " was not found" + alternatives(f.Route, names))
 	}
 	return notes, nil
 }
 
-func cannotCheck(i *instance.Instance, f tap.Filter, err error) []string {
-	return []string{fmt.Sprintf("cannot check that %s exists: %v", tapSubject(f), i.Explain(err))}
+func cannotCheck(i *instance.Instance, f Filter, err error) []string {
+	return []string{fmt.Sprintf("cannot check that %s exists: %v", Subject(f), i.Explain(err))}
 }
 
-// checkTappedService asks the API server first. The controller knows only the Services that routes or the mesh use.
-func checkTappedService(ctx context.Context, i *instance.Instance, f tap.Filter) (notes []string, err error) {
+// checkService asks the API server first. The controller knows only the Services that routes or the mesh use.
+func checkService(ctx context.Context, i *instance.Instance, f Filter) (notes []string, err error) {
 	var names []string
 	if i.Cluster != nil {
 		namespace, _, _ := strings.Cut(f.Service, "/")
@@ -90,26 +90,18 @@ func checkTappedService(ctx context.Context, i *instance.Instance, f tap.Filter)
 		}
 	}
 	if !slices.Contains(names, f.Service) {
-		return nil, errors.New(tapSubject(f) + " was not found among the backends of routes or in the mesh" + alternatives(f.Service, names))
+		return nil, errors.New(Subject(f) + " was not found among the backends of routes or in the mesh" + alternatives(f.Service, names))
 	}
 	return nil, nil
 }
 
 // portNotes describes the ports of a Service that the mesh carries as TCP, or sends to a route.
 func portNotes(ctx context.Context, i *instance.Instance, s *corev1.Service) (notes []string) {
-	v, _, err := readMeshView(ctx, i.Cluster, s.Namespace)
-	if err != nil || v.settings == nil || !v.settings.MeshEnabled {
-		return nil
-	}
-	v.services = map[string][]*corev1.Service{s.Namespace: {s}}
-	v.readController(ctx, i) // without it, describePort names no port as TCP that may be HTTP
-	for n := range s.Spec.Ports {
-		if port := &s.Spec.Ports[n]; mesh.IsTCP(port) {
-			if p := v.describePort(s, port); p.CarriedAs == "TCP" {
-				notes = append(notes, fmt.Sprintf("the mesh carries port %d as TCP, so calls from pods have no requests to show: %s", p.Port, p.Message))
-			} else if p.Reason == string(mesh.HTTPForRoute) {
-				notes = append(notes, fmt.Sprintf("a route is attached to port %d; to see the requests that it sends to other Services, tap the route", p.Port))
-			}
+	for _, p := range workload.ServicePorts(ctx, i, s) {
+		if p.CarriedAs == "TCP" {
+			notes = append(notes, fmt.Sprintf("the mesh carries port %d as TCP, so calls from pods have no requests to show: %s", p.Port, p.Message))
+		} else if p.Reason == string(mesh.HTTPForRoute) {
+			notes = append(notes, fmt.Sprintf("a route is attached to port %d; to see the requests that it sends to other Services, tap the route", p.Port))
 		}
 	}
 	return notes

@@ -1,28 +1,24 @@
-package cli
+package workload
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"slices"
-	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"aether.io/aether/internal/cli/instance"
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/scope"
 )
 
-// workloadPort is a TCP port of a Service that selects a meshed pod.
-type workloadPort struct {
+// Port is a TCP port of a Service that selects a meshed pod.
+type Port struct {
 	Service   string `json:"service"`
 	Port      int32  `json:"port"`
 	CarriedAs string `json:"carriedAs"` // HTTP, TCP or unknown
@@ -61,7 +57,7 @@ func (v *meshView) readController(ctx context.Context, i *instance.Instance) (wa
 }
 
 // ports returns the ports of the Services that select a pod.
-func (v meshView) ports(p *corev1.Pod) (out []workloadPort) {
+func (v meshView) ports(p *corev1.Pod) (out []Port) {
 	var targets []int32
 	opaque := map[int32]bool{}
 	parsedBy := map[int32]string{} // the Service that makes a target port HTTP for all callers
@@ -96,9 +92,9 @@ func (v meshView) ports(p *corev1.Pod) (out []workloadPort) {
 }
 
 // describePort decides as the agents do. It takes each unknown fact to favor TCP, so a result of HTTP is certain.
-func (v meshView) describePort(s *corev1.Service, port *corev1.ServicePort) workloadPort {
-	result := func(carriedAs, reason, message string) workloadPort {
-		return workloadPort{Service: s.Name, Port: port.Port, CarriedAs: carriedAs, Reason: reason, Message: message}
+func (v meshView) describePort(s *corev1.Service, port *corev1.ServicePort) Port {
+	result := func(carriedAs, reason, message string) Port {
+		return Port{Service: s.Name, Port: port.Port, CarriedAs: carriedAs, Reason: reason, Message: message}
 	}
 	if s.Spec.ClusterIP == corev1.ClusterIPNone {
 		return result("TCP", "Headless", "callers connect to pod IPs")
@@ -161,32 +157,4 @@ func telemetryOf(l *instance.MeshConfig, namespace string) string {
 		return "pod metrics are enabled in the namespace"
 	}
 	return ""
-}
-
-// portTable prints each Service port of the pods once. It prints nothing if there are none.
-func portTable(w io.Writer, list []workload, withNamespace bool) {
-	type namespacedPort struct {
-		namespace string
-		workloadPort
-	}
-	distinct := map[namespacedPort]struct{}{}
-	for _, pod := range list {
-		for _, port := range pod.Ports {
-			distinct[namespacedPort{pod.Namespace, port}] = struct{}{}
-		}
-	}
-	if len(distinct) == 0 {
-		return
-	}
-	first := 1 // the index of the first column
-	if withNamespace {
-		first = 0
-	}
-	fmt.Fprintln(w)
-	printer.Row(w, []string{"NAMESPACE", "SERVICE", "PORT", "CARRIED AS", "WHY"}[first:]...)
-	for _, p := range slices.SortedFunc(maps.Keys(distinct), func(a, b namespacedPort) int {
-		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Message, b.Message))
-	}) {
-		printer.Row(w, []string{p.namespace, p.Service, strconv.Itoa(int(p.Port)), p.CarriedAs, p.Reason + ": " + p.Message}[first:]...)
-	}
 }

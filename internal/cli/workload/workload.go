@@ -1,4 +1,7 @@
-package cli
+// Package workload explains the membership of pods in the mesh: their identity, mTLS mode and policies, and how the ports
+// of their Services are carried. It reads the Kubernetes API with the user's permissions, and reports a fact that it may
+// not read as unknown.
+package workload
 
 import (
 	"cmp"
@@ -12,13 +15,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"aether.io/aether/internal/cli/instance"
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
 )
 
-// workload is a pod's membership in the mesh.
-type workload struct {
+// Pod is a pod's membership in the mesh.
+type Pod struct {
 	Namespace      string `json:"namespace"`
 	Name           string `json:"name"`
 	Node           string `json:"node,omitempty"`
@@ -34,7 +36,7 @@ type workload struct {
 	DefaultAccess         mesh.DefaultAccess `json:"defaultAccess,omitempty"` // audit or deny, if that default applies to the meshed pod
 	Reason                string             `json:"reason,omitempty"`        // why the pod is not meshed, or a problem of a meshed pod
 	Message               string             `json:"message,omitempty"`
-	Ports                 []workloadPort     `json:"ports,omitempty"` // set if the pod is meshed and is not leaving
+	Ports                 []Port             `json:"ports,omitempty"` // set if the pod is meshed and is not leaving
 }
 
 // meshView holds the facts that explain a pod's membership. The user may lack permission to read them.
@@ -49,9 +51,9 @@ type meshView struct {
 	live             *instance.MeshConfig         // nil if unknown
 }
 
-// listWorkloads lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
+// List lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
 // missing permissions to stderr.
-func listWorkloads(ctx context.Context, i *instance.Instance, namespace string, stderr io.Writer) ([]workload, error) {
+func List(ctx context.Context, i *instance.Instance, namespace string, stderr io.Writer) ([]Pod, error) {
 	cluster := i.Cluster
 	v, warnings, err := readMeshView(ctx, cluster, namespace)
 	if err != nil {
@@ -66,7 +68,7 @@ func listWorkloads(ctx context.Context, i *instance.Instance, namespace string, 
 		return nil, err
 	}
 	warnings = slices.Concat(warnings, unknown, unlisted, v.readController(ctx, i))
-	out := []workload{}
+	out := []Pod{}
 	if err := cluster.VisitPods(ctx, namespace, func(p *corev1.Pod) { out = append(out, v.describe(p)) }); err != nil {
 		return nil, err
 	}
@@ -113,8 +115,8 @@ func readMeshView(ctx context.Context, cluster *remote.Installation, namespace s
 	return v, warnings, err
 }
 
-func (v meshView) describe(p *corev1.Pod) workload {
-	w := workload{
+func (v meshView) describe(p *corev1.Pod) Pod {
+	w := Pod{
 		Namespace: p.Namespace, Name: p.Name, Node: p.Spec.NodeName, ServiceAccount: cmp.Or(p.Spec.ServiceAccountName, "default"),
 		Meshed: mesh.IsEnrolled(p) && !mesh.IsUnconfirmed(p), MTLS: "none",
 	}
@@ -227,37 +229,4 @@ func (v meshView) lacksAgent(p *corev1.Pod) bool {
 
 func (v meshView) noAgent(p *corev1.Pod) string {
 	return fmt.Sprintf("node %[1]s has no ready agent; see kubectl get pods --namespace %[2]s --field-selector spec.nodeName=%[1]s", p.Spec.NodeName, v.policy.ReleaseNamespace)
-}
-
-// workloadTable prints the pods of a namespace, or of all namespaces if it is "", then their Service
-// ports, and then each distinct reason in words.
-func workloadTable(w io.Writer, list []workload, namespace string) {
-	if len(list) == 0 {
-		fmt.Fprintln(w, "no pods found in namespace "+cmp.Or(namespace, "*")+"; select another with -n, or all with -A")
-		return
-	}
-	first := 1 // the index of the first column
-	if namespace == "" {
-		first = 0
-	}
-	columns := []string{"NAMESPACE", "POD", "NODE", "IDENTITY", "MTLS", "REASON", "POLICIES", "EGRESS"}
-	if !slices.ContainsFunc(list, func(p workload) bool { return p.egressCell() != "" }) {
-		if columns = columns[:len(columns)-1]; !slices.ContainsFunc(list, func(p workload) bool { return p.accessCell() != "" }) {
-			columns = columns[:len(columns)-1]
-		}
-	}
-	printer.Row(w, columns[first:]...)
-	var reasons []string
-	for _, p := range list {
-		if p.Meshed && p.Identity == "" {
-			p.Identity = "spiffe://?/ns/" + p.Namespace + "/sa/" + p.ServiceAccount
-		}
-		printer.Row(w, []string{p.Namespace, p.Name, p.Node, p.Identity, p.MTLS, printer.OneLine(p.Reason), p.accessCell(), p.egressCell()}[first:len(columns)]...)
-		if p.Reason != "" {
-			reasons = append(reasons, p.Reason+": "+p.Message)
-		}
-	}
-	portTable(w, list, namespace == "")
-	slices.Sort(reasons)
-	printer.List(w, "", "Reasons", slices.Compact(reasons))
 }

@@ -1,4 +1,4 @@
-package cli
+package workload
 
 import (
 	"cmp"
@@ -82,17 +82,19 @@ func policyNames(policies []podpolicy.Policy) (all, audited []string) {
 	return all, audited
 }
 
-func (w workload) accessCell() string {
-	cell := w.policyCell(w.Policies, w.AuditedPolicies)
+// AccessSummary lists the AccessPolicies of the pod and its default access on one line, or returns "".
+func (w Pod) AccessSummary() string {
+	cell := w.summary(w.Policies, w.AuditedPolicies)
 	if w.DefaultAccess != "" {
 		cell = strings.TrimSpace(cell + " (default: " + string(w.DefaultAccess) + ")")
 	}
 	return cell
 }
 
-func (w workload) egressCell() string { return w.policyCell(w.EgressPolicies, w.AuditedEgressPolicies) }
+// EgressSummary lists the EgressPolicies of the pod on one line, or returns "".
+func (w Pod) EgressSummary() string { return w.summary(w.EgressPolicies, w.AuditedEgressPolicies) }
 
-func (w workload) policyCell(names, audited []string) string {
+func (w Pod) summary(names, audited []string) string {
 	names = slices.Clone(names)
 	for i, name := range names {
 		if slices.Contains(audited, name) {
