@@ -1,55 +1,32 @@
 package cli
 
 import (
-	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 
-	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
-	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
-	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/ingress/nginx"
-	"aether.io/aether/internal/source/loader"
 )
-
-// controllerName is the spec.controllerName of the GatewayClasses that Aether manages.
-const controllerName = "config.aether.io/gateway-controller"
 
 // analysis holds the options of the analyze command.
 type analysis struct {
-	c      analyze.Config
-	all    bool   // analyze a cluster instead of files
-	at     target // the cluster to analyze
+	inputFlags
+	all    bool // analyze a cluster instead of files
 	failOn string
 	ignore []string
 	output string
-
-	withoutPods   bool            // the pods of a cluster are not checked
-	settings      remote.Settings // the cluster's settings; zero if unknown
-	withoutAether bool            // the cluster has Ingresses, but lacks Aether's CRDs
 }
 
 func analyzeCommand() *cobra.Command {
@@ -106,20 +83,11 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 			if err := a.checkSystem(); err != nil {
 				return err
 			}
-			reader, err := loader.New(cmd.InOrStdin())
+			in, err := a.read(cmd, args)
 			if err != nil {
 				return err
 			}
-			var documents []analyze.Document
-			if a.all {
-				documents, err = a.cluster(cmd.Context(), reader, cmd.ErrOrStderr())
-			} else {
-				documents, err = a.files(cmd.Context(), reader, args)
-			}
-			if err != nil {
-				return err
-			}
-			return a.report(cmd.OutOrStdout(), documents)
+			return a.report(cmd.OutOrStdout(), in)
 		},
 	}
 	s := cmd.Flags()
@@ -146,33 +114,6 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 	return cmd
 }
 
-// prefixFlag adds the flag for the annotation prefix of the assumed IngressClass.
-func (a *analysis) prefixFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.c.Assumed.Ingress.AnnotationPrefix, "annotation-prefix", "",
-		"prefix of the annotations of Ingresses, if an IngressClass is assumed (default "+nginx.DefaultPrefix+")")
-}
-
-// defaultAccessFlag adds the flag for the default of namespaces without the label.
-func (a *analysis) defaultAccessFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar((*string)(&a.c.DefaultAccess), "default-access", "",
-		"value of the chart's mesh.defaultAccess: allow, audit or deny (default: the cluster's value, or allow with files)")
-}
-
-func (a *analysis) checkDefaultAccess() error {
-	if d := a.c.DefaultAccess; d != "" && !d.IsValid() {
-		return fmt.Errorf("invalid --default-access %q: use allow, audit or deny", d)
-	}
-	return nil
-}
-
-// checkPrefix rejects an annotation prefix that IngressParameters cannot have.
-func (a *analysis) checkPrefix() error {
-	if prefix := a.c.Assumed.Ingress.AnnotationPrefix; prefix != "" && len(validation.IsDNS1123Subdomain(prefix)) > 0 {
-		return fmt.Errorf("invalid --annotation-prefix %q: use a DNS name without a slash, such as ingress.kubernetes.io", prefix)
-	}
-	return nil
-}
-
 // systemFlags are the flags that set the system values that MeshConfigs inherit.
 var systemFlags = []string{"otel-enabled", "otlp-endpoint", "logs-enabled", "trace-sample-rate", "trace-export"}
 
@@ -185,142 +126,7 @@ func (a *analysis) checkSystem() error {
 	return errors.Join(errs...)
 }
 
-// files reads the named files and directories. It fails if they are all empty.
-func (a *analysis) files(ctx context.Context, reader *loader.Reader, names []string) ([]analyze.Document, error) {
-	reader.Standalone = a.c.Standalone
-	documents, err := reader.Read(ctx, names)
-	if err == nil && len(documents) == 0 {
-		return nil, fmt.Errorf("no manifests found in %s", strings.Join(names, ", "))
-	}
-	return documents, err
-}
-
 func isManifest(d analyze.Document) bool { return !d.Skipped }
-
-// foreignObjects lists the policies and routes of kinds that Aether does not implement. A kind that
-// cannot be listed is only reported, because another project's failure must not stop the analysis.
-func (a *analysis) foreignObjects(ctx context.Context, cluster *remote.Installation) ([]analyze.Document, error) {
-	list := func(c loader.Collection) []json.RawMessage {
-		items, err := cluster.List(ctx, c.Path)
-		if err != nil {
-			a.c.Unlisted[c.Kind] = err.Error() + "; policies and routes that have no effect may go unreported"
-		}
-		return items
-	}
-	collections, err := loader.ForeignCollections(list(loader.CRDs()))
-	if err != nil {
-		return nil, err
-	}
-	var items []json.RawMessage
-	for _, c := range collections {
-		items = append(items, list(c)...)
-	}
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	return loader.Foreign(items)
-}
-
-// cluster lists the objects in a cluster. It writes warnings to stderr.
-func (a *analysis) cluster(ctx context.Context, reader *loader.Reader, stderr io.Writer) ([]analyze.Document, error) {
-	a.at.ReleaseNamespace = a.c.ReleaseNamespace
-	i, err := a.at.DialCluster()
-	if err != nil {
-		return nil, err
-	}
-	defer i.Close()
-	a.c.Live, a.c.Unlisted = true, map[object.Kind]string{}
-	listings, err := i.Cluster.ListKinds(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if why := listings[object.MeshConfig].NotListed; why != nil {
-		a.withoutAether = why.NotInstalled && len(listings[object.Ingress].Items) > 0
-	}
-	var out []analyze.Document
-	for _, d := range routing.Kinds() {
-		l := listings[d.Kind]
-		if why := l.NotListed; why != nil && (!why.NotInstalled || !d.Optional && !a.withoutAether) {
-			a.c.Unlisted[d.Kind] = why.Error()
-		}
-		documents, err := reader.Live(ctx, d.Kind, l.Items)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, documents...)
-	}
-	if a.withoutAether { // there is no controller to ask
-		return out, nil
-	}
-	others, err := a.foreignObjects(ctx, i.Cluster)
-	if err != nil {
-		return nil, err
-	}
-	out = append(out, others...)
-	a.readSettings(ctx, i.Cluster, stderr)
-	out = append(out, a.pods(ctx, i.Cluster, out)...)
-	if a.c.SystemKnown {
-		return out, nil
-	}
-	var live inspect.Config
-	if err := i.Controller.Get(ctx, inspect.ConfigPath, &live); err != nil {
-		fmt.Fprintf(stderr, "aetherctl: cannot read the controller's telemetry settings, assuming the defaults: %v\n", i.Explain(err))
-		return out, nil
-	}
-	a.c.System, a.c.SystemKnown = live.System.Model(), true
-	return out, nil
-}
-
-// pods returns a document for each pod that has a reserved port, if a Namespace among the documents is managed.
-// A failure is only reported, because the user's RBAC role may predate this check.
-func (a *analysis) pods(ctx context.Context, cluster *remote.Installation, documents []analyze.Document) (out []analyze.Document) {
-	managed := func(d analyze.Document) bool {
-		return d.Key.Kind == object.Namespace && d.Object != nil && d.Object.GetLabels()[mesh.ManagedLabel] == "true"
-	}
-	if a.withoutPods || a.c.Mesh == analyze.MeshDisabled || !slices.ContainsFunc(documents, managed) {
-		return nil
-	}
-	err := cluster.VisitPods(ctx, metav1.NamespaceAll, func(p *corev1.Pod) {
-		if pods := analyze.ReadPods(object.Key{Kind: object.Pod, Namespace: p.Namespace, Name: p.Name}, "spec", p); pods != nil {
-			out = append(out, analyze.Document{Pods: pods})
-		}
-	})
-	if apierrors.IsForbidden(err) {
-		err = &remote.PermissionError{Verb: "list", Resource: "pods"}
-	}
-	if err != nil {
-		a.c.Unlisted[object.Pod] = err.Error() + "; container ports that the mesh reserves may go unreported"
-	}
-	return out
-}
-
-// readSettings reads the installation's mesh state and limits. It writes a warning to stderr if it cannot.
-func (a *analysis) readSettings(ctx context.Context, cluster *remote.Installation, stderr io.Writer) {
-	s, err := cluster.Settings(ctx)
-	if err != nil {
-		fmt.Fprintf(stderr, "aetherctl: cannot read whether the mesh is enabled, assuming that it is and that the default limits apply: %v\n", err)
-		return
-	}
-	if a.c.Mesh = analyze.MeshDisabled; s.MeshEnabled {
-		a.c.Mesh = analyze.MeshEnabled
-	}
-	a.settings, a.c.ExcludedRuntimeClasses, a.c.DefaultAccess = s, s.ExcludedRuntimeClasses, cmp.Or(a.c.DefaultAccess, s.MeshAccess)
-	limits := analyze.DefaultLimits() // they apply to absent flags; the controller does not start with malformed ones
-	limits.SharedOnly = s.SharedOnly
-	if memory, err := resource.ParseQuantity(s.SharedMemory); err == nil {
-		limits.SharedMemory = memory.Value()
-	}
-	if memory, err := resource.ParseQuantity(s.MeshMemory); err == nil {
-		limits.MeshMemory = memory.Value()
-	}
-	if n, err := strconv.Atoi(s.SharedListeners); err == nil {
-		limits.SharedListeners = n
-	}
-	if n, err := strconv.Atoi(s.SharedCertificates); err == nil {
-		limits.SharedCertificates = n
-	}
-	a.c.Limits = &limits
-}
 
 func (a *analysis) check() error {
 	if err := checkOutput(a.output); err != nil {
@@ -334,13 +140,12 @@ func (a *analysis) check() error {
 			return fmt.Errorf("--ignore: %w", err)
 		}
 	}
-	a.c.ControllerName, a.c.Now = controllerName, time.Now()
 	return errors.Join(a.checkPrefix(), a.checkDefaultAccess())
 }
 
 // report analyzes documents and prints the findings.
-func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
-	result, err := analyze.Translate(a.c, documents)
+func (a *analysis) report(out io.Writer, in *load.Input) error {
+	result, err := analyze.Translate(in.Config, in.Documents)
 	if err != nil {
 		return err
 	}
@@ -359,7 +164,7 @@ func (a *analysis) report(out io.Writer, documents []analyze.Document) error {
 		for _, f := range verdicts {
 			fmt.Fprintln(out, printer.OneLine(formatVerdict(f)))
 		}
-		fmt.Fprintln(out, summary(list, len(slice.Filter(documents, isManifest))))
+		fmt.Fprintln(out, summary(list, len(slice.Filter(in.Documents, isManifest))))
 	}
 	if n := len(slice.Filter(list, a.fails)); n > 0 {
 		return checkError{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
@@ -407,12 +212,4 @@ func summary(list []analyze.Finding, documents int) string {
 	}
 	return fmt.Sprintf("%s analyzed: %s, %s, %d info", printer.Plural(documents, "document"),
 		printer.Plural(count[code.Error], "error"), printer.Plural(count[code.Warning], "warning"), count[code.Info])
-}
-
-// standaloneAnalysis returns the options with which an analysis agrees with a standalone instance.
-func standaloneAnalysis(i *instance.Instance) *analysis {
-	return &analysis{c: analyze.Config{
-		Standalone: true, Complete: true, PortOffset: uint32(i.Settings.PortOffset), ReleaseNamespace: standalone.ReleaseNamespace,
-		Assumed: analyze.Assumption{Disabled: true},
-	}}
 }

@@ -11,9 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/slice"
-	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 )
@@ -118,36 +116,6 @@ func TestAnalyzeClusterReportsReservedContainerPorts(t *testing.T) {
 	const pod = `{"metadata":{"namespace":%q,"name":"web"},"spec":{"containers":[{"ports":[{"containerPort":18004}]}]}}`
 	lists["/api/v1/pods"] = []string{fmt.Sprintf(pod, "blog"), fmt.Sprintf(pod, "shop")}
 	expect("warning AET2209: Pod/shop/web: spec.containers[0].ports[0].containerPort: the mesh reserves port 18004")
-}
-
-func TestAnalyzeReadsWhetherTheMeshIsEnabled(t *testing.T) {
-	const controller = `{"metadata":{"creationTimestamp":"2026-01-0%dT00:00:00Z"},"spec":{"containers":[{"args":[%s]}]}}`
-	with, without := `"--mesh-enabled"`, `"--mesh-enabled=false"`
-	for name, c := range map[string]struct {
-		pods []string
-		want analyze.MeshState
-	}{
-		"enabled":                {[]string{fmt.Sprintf(controller, 1, with)}, analyze.MeshEnabled},
-		"default":                {[]string{fmt.Sprintf(controller, 1, "")}, analyze.MeshDisabled},
-		"the newest pod decides": {[]string{fmt.Sprintf(controller, 2, without), fmt.Sprintf(controller, 1, with)}, analyze.MeshDisabled},
-		"no controller":          {nil, analyze.MeshUnknown},
-	} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprintf(w, `{"kind":"PodList","apiVersion":"v1","items":[%s]}`, strings.Join(c.pods, ","))
-		}))
-		t.Cleanup(server.Close)
-		installation, err := (instance.Selector{Kubeconfig: kubeconfig(t, server)}).Installation()
-		if err != nil {
-			t.Fatal(err)
-		}
-		var warning strings.Builder
-		var a analysis
-		a.readSettings(t.Context(), installation, &warning)
-		if got := a.c.Mesh; got != c.want || (warning.Len() > 0) != (got == analyze.MeshUnknown) {
-			t.Errorf("%s: got %d with warning %q, want %d", name, got, &warning, c.want)
-		}
-	}
 }
 
 func TestAnalyzeClusterErrors(t *testing.T) {

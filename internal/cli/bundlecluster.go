@@ -3,8 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"io"
 	"net/url"
 	"time"
 
@@ -15,52 +13,44 @@ import (
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/workload"
-	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/version"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/source/loader"
 )
 
 // startCluster collects the parts that come from the API server. It fails if the API server does not answer.
 func (c *collector) startCluster(ctx context.Context) error {
 	cluster := c.instance.Cluster
-	config, err := c.options.RemoteConfig()
-	if err != nil {
-		return err
-	}
+	config := c.instance.Remote
 	c.archive.Hide(credentialsOf(config.Client)...)
 	kubernetes, err := cluster.ServerVersion(ctx)
 	if err != nil {
 		return err
 	}
-	c.report(ctx, "versions.json", func(io.Writer) (any, error) {
-		return bundleVersions{Aetherctl: version.Get(), Mode: "cluster", Kubernetes: kubernetes}, nil
+	c.report(ctx, "versions.json", func() (any, []string, error) {
+		return bundleVersions{Aetherctl: version.Get(), Mode: "cluster", Kubernetes: kubernetes}, nil, nil
 	})
-	c.report(ctx, "check.json", func(warnings io.Writer) (any, error) {
+	c.report(ctx, "check.json", func() (any, []string, error) {
 		report, err := check.Run(ctx, check.Config{Remote: config, Timeout: time.Duration(c.options.timeout)})
 		if !report.Complete {
-			fmt.Fprintln(warnings, "some checks need Secrets, ConfigMaps or more permissions; run \"aetherctl check\" for their results")
+			return report, []string{"some checks need Secrets, ConfigMaps or more permissions; run \"aetherctl check\" for their results"}, err
 		}
-		return report, err
+		return report, nil, err
 	})
-	a := &analysis{at: c.options.target, c: analyze.Config{ReleaseNamespace: cluster.Namespace()}}
-	c.analyze(ctx, a, func(r *loader.Reader, warnings io.Writer) ([]analyze.Document, error) {
-		return a.cluster(ctx, r, warnings)
-	})
+	c.analyze(ctx)
 	c.start(ctx, "objects", func(string) error { return c.clusterObjects(ctx) })
 	c.start(ctx, "pods.json", func(name string) error { return c.pods(ctx, name) })
 	c.tasks.Go(func() {
 		if settings, err := cluster.Settings(ctx); err != nil || settings.MeshEnabled {
-			c.report(ctx, "workloads.json", func(warnings io.Writer) (any, error) {
-				list, err := workload.List(ctx, c.instance, "", warnings)
+			c.report(ctx, "workloads.json", func() (any, []string, error) {
+				list, warnings, err := workload.List(ctx, c.instance, "")
 				if apierrors.IsForbidden(err) {
 					err = &remote.PermissionError{Verb: "list", Resource: "pods"}
 				}
 				return slice.Filter(list, func(w workload.Pod) bool {
 					return w.Reason != string(mesh.NamespaceNotManaged) && w.Reason != string(mesh.SystemNamespace)
-				}), err
+				}), warnings, err
 			})
 		}
 	})

@@ -14,10 +14,10 @@ import (
 
 	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/version"
-	"aether.io/aether/internal/source/loader"
 )
 
 // collector fills an archive. Its parts are collected concurrently, so that one that hangs costs no other.
@@ -88,16 +88,15 @@ func (c *collector) note(ctx context.Context, name string, err error) {
 	}
 }
 
-// report collects a value in the background. Each line that get writes to warnings marks the part as incomplete.
-func (c *collector) report(ctx context.Context, name string, get func(warnings io.Writer) (any, error)) {
+// report collects a value in the background. Each warning marks the part as incomplete.
+func (c *collector) report(ctx context.Context, name string, get func() (value any, warnings []string, err error)) {
 	c.start(ctx, name, func(name string) error {
-		var warnings strings.Builder
-		v, err := get(&warnings)
+		v, warnings, err := get()
 		if err != nil {
 			return err
 		}
-		for _, line := range warningLines(warnings.String()) {
-			c.archive.Omit(name, line)
+		for _, text := range warnings {
+			c.archive.Omit(name, text)
 		}
 		return c.archive.AddReport(name, v)
 	})
@@ -130,21 +129,31 @@ func (c *collector) startController(ctx context.Context) {
 		c.archive.AddText(name, text.String())
 		return errors.Join(err, c.archive.AddReport("statuses.json", f.WithWarnings()), c.archive.AddReport("problems.json", append([]string{}, f.ProblemLines()...)))
 	})
-	topics := []string{"proxies", "resources", "identity"}
+	c.report(ctx, "proxies.json", func() (any, []string, error) {
+		list, warnings, err := i.Proxies(ctx)
+		return list, warnings, c.explain(err)
+	})
+	c.report(ctx, "resources.json", func() (any, []string, error) {
+		list, err := i.Resources(ctx)
+		for _, r := range list {
+			c.archive.Allow(r.Name) // Envoy's messages quote these names
+		}
+		return list, nil, c.explain(err)
+	})
+	c.report(ctx, "identity.json", func() (any, []string, error) {
+		identity, warnings, err := i.Identity(ctx)
+		return identity, warnings, c.explain(err)
+	})
 	if i.Cluster != nil {
-		topics = append(topics, "replicas")
-	}
-	for _, what := range topics {
-		c.report(ctx, what+".json", func(warnings io.Writer) (any, error) {
-			v, _, err := get(ctx, i, what, warnings)
-			resources, _ := v.([]inspect.Resource)
-			for _, r := range resources {
-				c.archive.Allow(r.Name) // Envoy's messages quote these names
-			}
-			return v, c.explain(err)
+		c.report(ctx, "replicas.json", func() (any, []string, error) {
+			list, err := i.Replicas(ctx)
+			return list, nil, c.explain(err)
 		})
 	}
-	c.report(ctx, "ca.json", func(io.Writer) (any, error) { return c.page(ctx, i.Controller, inspect.CAPath) })
+	c.report(ctx, "ca.json", func() (any, []string, error) {
+		page, err := c.page(ctx, i.Controller, inspect.CAPath)
+		return page, nil, err
+	})
 	c.start(ctx, "config.json", func(name string) error {
 		page, err := c.page(ctx, i.Controller, inspect.ConfigPath)
 		if err != nil {
@@ -201,22 +210,17 @@ func (c *collector) log(name string, r io.Reader, p bundle.Program) error {
 	return err
 }
 
-// analyze collects the findings about the documents that load returns.
-func (c *collector) analyze(ctx context.Context, a *analysis, load func(r *loader.Reader, warnings io.Writer) ([]analyze.Document, error)) {
-	c.report(ctx, "analysis.json", func(warnings io.Writer) (any, error) {
-		a.c.ControllerName, a.c.Now = controllerName, time.Now()
-		reader, err := loader.New(strings.NewReader(""))
+// analyze collects the findings about the objects of the instance.
+func (c *collector) analyze(ctx context.Context) {
+	c.report(ctx, "analysis.json", func() (any, []string, error) {
+		in, err := load.Instance(ctx, c.instance, load.Options{})
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		documents, err := load(reader, warnings)
+		result, err := analyze.Translate(in.Config, in.Documents)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		result, err := analyze.Translate(a.c, documents)
-		if err != nil {
-			return nil, err
-		}
-		return append(append([]analyze.Finding{}, result.Findings...), result.Verdicts...), nil
+		return append(append([]analyze.Finding{}, result.Findings...), result.Verdicts...), in.Warnings, nil
 	})
 }

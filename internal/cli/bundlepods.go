@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -63,7 +62,7 @@ func (c *collector) pods(ctx context.Context, name string) error {
 	if ctx.Err() != nil { // the collector may have stopped waiting for new tasks
 		return ctx.Err()
 	}
-	c.report(ctx, "events.json", func(warnings io.Writer) (any, error) { return c.events(ctx, list, warnings) })
+	c.report(ctx, "events.json", func() (any, []string, error) { return c.events(ctx, list) })
 	c.start(ctx, "pods", func(string) error {
 		slice.ParallelMap(chosen, parallelQueries, func(p corev1.Pod) struct{} {
 			dir := bundle.Name("pods", p.Namespace, p.Name)
@@ -171,7 +170,7 @@ type bundledEvent struct {
 
 // events returns the Events of Aether's pods and of their owners, newest first. It covers the release
 // namespace and the namespaces of the collected pods.
-func (c *collector) events(ctx context.Context, pods []bundledPod, warnings io.Writer) ([]bundledEvent, error) {
+func (c *collector) events(ctx context.Context, pods []bundledPod) (out []bundledEvent, warnings []string, err error) {
 	cluster := c.instance.Cluster
 	namespaces, known := []string{cluster.Namespace()}, map[string]bool{}
 	for _, p := range pods {
@@ -179,13 +178,13 @@ func (c *collector) events(ctx context.Context, pods []bundledPod, warnings io.W
 			namespaces = append(namespaces, p.Namespace)
 		}
 	}
-	out := []bundledEvent{}
+	out = []bundledEvent{}
 	for _, namespace := range namespaces {
 		list, err := remote.Select[corev1.Event](ctx, cluster, remote.Collection{Resource: corev1.SchemeGroupVersion.WithResource("events"), Namespace: namespace}, remote.Selector{})
 		if err != nil && len(namespaces) == 1 {
-			return nil, err
+			return nil, nil, err
 		} else if err != nil {
-			fmt.Fprintln(warnings, err)
+			warnings = append(warnings, err.Error())
 		}
 		for _, e := range list {
 			o := e.InvolvedObject
@@ -198,7 +197,7 @@ func (c *collector) events(ctx context.Context, pods []bundledPod, warnings io.W
 		}
 	}
 	slices.SortStableFunc(out, func(a, b bundledEvent) int { return b.Last.Compare(a.Last) })
-	return out, nil
+	return out, warnings, nil
 }
 
 // parallelQueries limits the number of pods that are read at a time.

@@ -15,7 +15,6 @@ import (
 
 	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/standalone"
-	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/version"
@@ -34,7 +33,9 @@ func (c *collector) startStandalone(ctx context.Context) error {
 			return fmt.Errorf("no instance has run with state directory %s: check --dir or --state-dir", i.State.Root())
 		}
 	}
-	c.report(ctx, "versions.json", func(io.Writer) (any, error) { return bundleVersions{Aetherctl: version.Get(), Mode: "standalone"}, nil })
+	c.report(ctx, "versions.json", func() (any, []string, error) {
+		return bundleVersions{Aetherctl: version.Get(), Mode: "standalone"}, nil, nil
+	})
 	c.start(ctx, "settings.json", func(name string) error {
 		settings, err := standalone.ReadSettings(i.State)
 		if err != nil {
@@ -42,9 +43,9 @@ func (c *collector) startStandalone(ctx context.Context) error {
 		}
 		return c.archive.AddObjects(name, settings)
 	})
-	c.report(ctx, "processes.json", func(warnings io.Writer) (any, error) {
-		v, _, err := get(ctx, i, "processes", warnings)
-		return v, c.explain(err)
+	c.report(ctx, "processes.json", func() (any, []string, error) {
+		list, err := i.Processes(ctx)
+		return list, nil, c.explain(err)
 	})
 	c.start(ctx, "last-statuses.json", func(name string) error { return c.lastStatuses(ctx, name) })
 	c.tasks.Go(func() { c.process(ctx, "processes/controller", i.Controller, false) })
@@ -61,8 +62,7 @@ func (c *collector) startStandalone(ctx context.Context) error {
 		return nil
 	}
 	c.start(ctx, "objects", func(string) error { return c.manifests(ctx, dir) })
-	a := standaloneAnalysis(i)
-	c.analyze(ctx, a, func(r *loader.Reader, _ io.Writer) ([]analyze.Document, error) { return a.files(ctx, r, []string{dir}) })
+	c.analyze(ctx)
 	return nil
 }
 

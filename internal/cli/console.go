@@ -63,7 +63,7 @@ func (o *consoleOptions) run(ctx context.Context, out, stderr io.Writer) error {
 	if i.Cluster == nil && !i.Running() {
 		return i.NotRunning()
 	}
-	source := &consoleSource{instance: i, at: o.at, fleet: top.NewSession(i)}
+	source := &consoleSource{instance: i, fleet: top.NewSession(i)}
 	defer source.fleet.Close()
 	c, err := console.New(source.functions())
 	if err != nil {

@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/console"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
@@ -17,8 +17,6 @@ import (
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/cli/workload"
-	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -26,7 +24,6 @@ import (
 // consoleSource gives the console the results of the other commands.
 type consoleSource struct {
 	instance *instance.Instance
-	at       target
 
 	fleet     *top.Session
 	measuring bool // fleet has started
@@ -48,8 +45,7 @@ func (s *consoleSource) functions() console.Source {
 
 func (s *consoleSource) location() string {
 	if s.instance.Cluster != nil {
-		_, current, _ := s.at.Client() // the instance has used the same kubeconfig
-		return "Cluster " + cmp.Or(current, "of this pod") + ", release in " + s.instance.Cluster.Namespace()
+		return "Cluster " + cmp.Or(s.instance.Remote.Context, "of this pod") + ", release in " + s.instance.Cluster.Namespace()
 	}
 	return "Standalone, " + s.instance.Settings.Dir
 }
@@ -109,7 +105,7 @@ func (s *consoleSource) components(ctx context.Context) ([]console.Component, er
 	i, list := s.current(), []console.Component{}
 	if i.Cluster == nil {
 		runs := map[string]bool{}
-		for _, p := range i.Processes() {
+		for _, p := range i.LocalProcesses() {
 			runs[p.Name] = p.Running
 		}
 		return append(list, console.Component{Role: console.Controller, Name: "the controller", Ready: runs["controller"], State: "not running"},
@@ -130,25 +126,12 @@ func (s *consoleSource) components(ctx context.Context) ([]console.Component, er
 }
 
 func (s *consoleSource) objects(ctx context.Context) (console.Objects, error) {
-	a := &analysis{at: s.at, c: analyze.Config{ReleaseNamespace: cmp.Or(s.at.ReleaseNamespace, remote.DefaultNamespace)}}
-	var files []string
-	if i := s.current(); i.Cluster == nil {
-		a, files = standaloneAnalysis(i), []string{i.Settings.Dir}
+	in, err := load.Instance(ctx, s.current(), load.Options{})
+	if err != nil {
+		return console.Objects{}, err
 	}
-	var warnings strings.Builder
-	translation, err := a.translate(ctx, files, nil, &warnings)
-	return console.Objects{
-		Translation: translation, Warnings: warningLines(warnings.String()),
-		Trace: func(ctx context.Context, q trace.Query) (*trace.Result, error) { return a.trace(ctx, translation, q) },
-	}, err
-}
-
-// warningLines splits the warnings that a command would print.
-func warningLines(stderr string) (lines []string) {
-	for line := range strings.Lines(stderr) {
-		lines = append(lines, strings.TrimSpace(strings.TrimPrefix(line, "aetherctl: ")))
-	}
-	return lines
+	tracer, err := load.NewTracer(in)
+	return console.Objects{Tracer: tracer, Warnings: in.Warnings}, err
 }
 
 func (s *consoleSource) traffic(ctx context.Context) (top.Report, error) {
@@ -161,20 +144,15 @@ func (s *consoleSource) traffic(ctx context.Context) (top.Report, error) {
 }
 
 func (s *consoleSource) checks(ctx context.Context) (check.Report, error) {
-	config, err := s.at.RemoteConfig()
-	if err != nil {
-		return check.Report{}, err
-	}
-	return check.Run(ctx, check.Config{Remote: config})
+	return check.Run(ctx, check.Config{Remote: s.instance.Remote})
 }
 
 func (s *consoleSource) workloads(ctx context.Context, namespace string) (console.Workloads, error) {
-	var warnings strings.Builder
-	list, err := workload.List(ctx, s.instance, namespace, &warnings)
+	list, warnings, err := workload.List(ctx, s.instance, namespace)
 	if err != nil {
 		return console.Workloads{}, err
 	}
-	out := console.Workloads{Warnings: warningLines(warnings.String())}
+	out := console.Workloads{Warnings: warnings}
 	if out.Unready, err = workload.UnreadyServices(ctx, s.instance.Cluster, namespace); err != nil {
 		out.Warnings = append(out.Warnings, "Services without endpoints are unknown: "+err.Error())
 	}

@@ -128,36 +128,74 @@ func (o *getOptions) run(cmd *cobra.Command, what string) error {
 		return err
 	}
 	defer i.Close()
-	read := get
-	if what == "workloads" {
-		read = func(ctx context.Context, i *instance.Instance, _ string, stderr io.Writer) (any, func(io.Writer), error) {
-			return o.workloads(ctx, i, stderr)
-		}
-	}
-	value, table, err := read(cmd.Context(), i, what, cmd.ErrOrStderr())
+	r, err := o.read(cmd.Context(), i, what, cmd.ErrOrStderr())
 	if err != nil {
 		return i.Explain(err)
 	}
 	if o.output == "json" {
-		return printJSON(cmd.OutOrStdout(), value)
+		return printJSON(cmd.OutOrStdout(), r.value)
 	}
 	w := printer.NewTable(cmd.OutOrStdout())
-	table(w)
+	r.table(w)
 	return w.Flush()
 }
 
-// workloads is like get, for the pods of the selected namespace.
-func (o *getOptions) workloads(ctx context.Context, i *instance.Instance, stderr io.Writer) (value any, table func(io.Writer), err error) {
-	if i.Cluster == nil {
-		return nil, nil, errors.New("standalone mode has no mesh: select a cluster with --context or --kubeconfig")
-	}
-	if o.namespace == "" && !o.all {
-		if o.namespace, _, err = o.ClientConfig().Namespace(); err != nil {
-			return nil, nil, fmt.Errorf("kubeconfig: %w", err)
+// listing is a topic as a value for JSON output, and as a function that prints a table.
+type listing struct {
+	value any
+	table func(io.Writer)
+}
+
+// read queries a topic, and prints the warnings.
+func (o *getOptions) read(ctx context.Context, i *instance.Instance, what string, stderr io.Writer) (listing, error) {
+	warn := func(warnings []string) {
+		for _, text := range warnings {
+			fmt.Fprintln(stderr, "warning: "+printer.OneLine(text))
 		}
 	}
-	v, err := workload.List(ctx, i, o.namespace, stderr)
-	return v, func(w io.Writer) { workloadTable(w, v, o.namespace) }, err
+	switch what {
+	case "processes":
+		v, err := i.Processes(ctx)
+		return listing{v, func(w io.Writer) {
+			processTable(w, v)
+			if i.Cluster == nil {
+				fmt.Fprintf(w, "\nstate directory: %s\n", i.State.Root())
+			}
+		}}, err
+	case "proxies":
+		v, warnings, err := i.Proxies(ctx)
+		warn(warnings)
+		return listing{v, func(w io.Writer) { proxyTable(w, v) }}, err
+	case "resources":
+		v, err := i.Resources(ctx)
+		return listing{v, func(w io.Writer) { resourceTable(w, v) }}, err
+	case "replicas":
+		v, err := i.Replicas(ctx)
+		return listing{v, func(w io.Writer) { replicaTable(w, v) }}, err
+	case "workloads":
+		return o.workloads(ctx, i, stderr)
+	default:
+		v, warnings, err := i.Identity(ctx)
+		warn(warnings)
+		return listing{v, func(w io.Writer) { identityTable(w, v) }}, err
+	}
+}
+
+// workloads is like read, for the pods of the selected namespace.
+func (o *getOptions) workloads(ctx context.Context, i *instance.Instance, stderr io.Writer) (listing, error) {
+	if i.Cluster == nil {
+		return listing{}, errors.New("standalone mode has no mesh: select a cluster with --context or --kubeconfig")
+	}
+	if o.namespace == "" && !o.all {
+		namespace, _, err := o.ClientConfig().Namespace()
+		if err != nil {
+			return listing{}, fmt.Errorf("kubeconfig: %w", err)
+		}
+		o.namespace = namespace
+	}
+	v, warnings, err := workload.List(ctx, i, o.namespace)
+	printWarnings(stderr, warnings)
+	return listing{v, func(w io.Writer) { workloadTable(w, v, o.namespace) }}, err
 }
 
 // unknownTopic returns the error for an invalid argument. If the argument is an object kind, the error
@@ -184,35 +222,6 @@ func parseTopic(typed string) string {
 		}
 	}
 	return ""
-}
-
-// get returns a topic as a value for JSON output and as a function that prints a table.
-func get(ctx context.Context, i *instance.Instance, what string, stderr io.Writer) (value any, table func(io.Writer), err error) {
-	switch what {
-	case "processes":
-		if i.Cluster != nil {
-			v, err := i.Pods(ctx)
-			return v, func(w io.Writer) { processTable(w, v) }, err
-		}
-		if !i.Running() {
-			return nil, nil, i.NotRunning()
-		}
-		v := i.Processes()
-		return v, func(w io.Writer) { processTable(w, v); fmt.Fprintf(w, "\nstate directory: %s\n", i.State.Root()) }, nil
-	case "proxies":
-		v, err := i.Proxies(ctx, stderr)
-		return v, func(w io.Writer) { proxyTable(w, v) }, err
-	case "resources":
-		var v []inspect.Resource
-		err := i.Controller.Get(ctx, inspect.ResourcesPath, &v)
-		return v, func(w io.Writer) { resourceTable(w, v) }, err
-	case "replicas":
-		v, err := i.Replicas(ctx)
-		return v, func(w io.Writer) { replicaTable(w, v) }, err
-	default:
-		v, err := i.Identity(ctx, stderr)
-		return v, func(w io.Writer) { identityTable(w, v) }, err
-	}
 }
 
 func processTable(w io.Writer, list []instance.Process) {

@@ -53,10 +53,11 @@ func TestGetWorkloadsSaysWhatItCannotReadAboutPorts(t *testing.T) {
 		}
 		defer cluster.Close()
 		var out strings.Builder
-		list, err := workload.List(t.Context(), cluster, "shop", &out)
+		list, warnings, err := workload.List(t.Context(), cluster, "shop")
 		if err != nil {
 			t.Fatal(err)
 		}
+		printWarnings(&out, warnings)
 		workloadTable(&out, list, "shop")
 		for _, want := range words {
 			if strings.Count(out.String(), want) != 1 {

@@ -2,16 +2,15 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 
+	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
@@ -24,7 +23,8 @@ import (
 
 // migration holds the options of the migrate command.
 type migration struct {
-	source             analysis // loads the objects
+	source             inputFlags
+	all                bool
 	c                  migrate.Config
 	ingresses          []string
 	gateway, configMap string
@@ -51,9 +51,9 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 		Annotations: map[string]string{errorStatusAnnotation: "2"},
 		Args: func(_ *cobra.Command, args []string) error {
 			switch {
-			case m.source.all && len(args) > 0:
+			case m.all && len(args) > 0:
 				return errors.New("-A reads a cluster and cannot be combined with file arguments")
-			case !m.source.all && m.c.Namespace == "" && len(args) == 0:
+			case !m.all && m.c.Namespace == "" && len(args) == 0:
 				return errors.New("nothing to migrate: specify files or directories, - for standard input, or -A or -n for a cluster")
 			}
 			return nil
@@ -61,7 +61,7 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 		RunE: m.run,
 	}
 	s := cmd.Flags()
-	s.BoolVarP(&m.source.all, "all", "A", false, "read all namespaces of a cluster instead of files")
+	s.BoolVarP(&m.all, "all", "A", false, "read all namespaces of a cluster instead of files")
 	s.StringVarP(&m.c.Namespace, "namespace", "n", "", "convert only the Ingresses of this namespace; without files, read a cluster")
 	s.StringSliceVar(&m.ingresses, "ingress", nil, "Ingresses to convert, as NAMESPACE/NAME, or as NAME with -n (default: all)")
 	s.StringVar(&m.gateway, "gateway", "", "parent of the routes, as NAMESPACE/NAME (default: the Gateway of the IngressClass, or else the chart's)")
@@ -82,11 +82,7 @@ func (m *migration) run(cmd *cobra.Command, files []string) error {
 		return err
 	}
 	ctx := cmd.Context()
-	var result bytes.Buffer // the second reader's standard input
-	input, err := loader.New(cmd.InOrStdin())
-	if err != nil {
-		return err
-	}
+	var result bytes.Buffer // the validator's standard input
 	validator, err := loader.New(&result)
 	if err != nil {
 		return err
@@ -95,19 +91,13 @@ func (m *migration) run(cmd *cobra.Command, files []string) error {
 		result.Write(manifests)
 		return validator.Read(ctx, []string{loader.Stdin})
 	}
-	m.source.c.ControllerName, m.source.c.Now = controllerName, time.Now()
 	m.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
-	var documents []analyze.Document
-	if len(files) > 0 {
-		documents, err = m.source.files(ctx, input, files)
-	} else {
-		documents, err = m.cluster(ctx, input, cmd.ErrOrStderr())
-	}
+	in, err := m.read(cmd, files)
 	if err != nil {
 		return err
 	}
-	m.c.Analysis = m.source.c
-	sections, err := migrate.Run(m.c, documents)
+	m.c.Analysis = in.Config
+	sections, err := migrate.Run(m.c, in.Documents)
 	if err != nil {
 		return err
 	}
@@ -140,34 +130,39 @@ func (m *migration) check(cmd *cobra.Command, files []string) error {
 	return errors.Join(errs...)
 }
 
-// cluster lists the objects in a cluster. The list has no content for most ConfigMaps, so they are fetched by name.
-func (m *migration) cluster(ctx context.Context, reader *loader.Reader, stderr io.Writer) ([]analyze.Document, error) {
-	documents, err := m.source.cluster(ctx, reader, stderr)
-	if err != nil {
-		return nil, err
+// read loads the files, or else the cluster. A cluster's list has no content for most ConfigMaps, so they are fetched by name.
+func (m *migration) read(cmd *cobra.Command, files []string) (*load.Input, error) {
+	if len(files) > 0 {
+		return m.source.read(cmd, files)
 	}
-	if why, unlisted := m.source.c.Unlisted[object.Ingress]; unlisted {
-		return nil, fmt.Errorf("list the kind %s: %s", object.Ingress, why)
-	}
-	i, err := m.source.at.DialCluster()
+	i, err := m.source.dialCluster()
 	if err != nil {
 		return nil, err
 	}
 	defer i.Close()
+	in, err := m.source.readInstance(cmd, i)
+	if err != nil {
+		return nil, err
+	}
+	if why, unlisted := in.Config.Unlisted[object.Ingress]; unlisted {
+		return nil, fmt.Errorf("list the kind %s: %s", object.Ingress, why)
+	}
+	ctx := cmd.Context()
 	configMaps := corev1.SchemeGroupVersion.WithResource("configmaps")
 	m.c.FetchConfigMap = func(n key.Name) (*corev1.ConfigMap, error) {
 		return remote.Get[corev1.ConfigMap](ctx, i.Cluster, remote.Collection{Resource: configMaps, Namespace: n.Namespace}, n.Name)
 	}
-	if _, unlisted := m.source.c.Unlisted[object.ConfigMap]; unlisted || m.configMap != "" {
-		return documents, nil
+	if _, unlisted := in.Config.Unlisted[object.ConfigMap]; unlisted || m.configMap != "" {
+		return in, nil
 	}
 	labeled, err := remote.Select[corev1.ConfigMap](ctx, i.Cluster, remote.Collection{Resource: configMaps}, remote.Selector{Labels: nginx.ConfigMapLabels})
 	for n := range labeled {
 		o := &labeled[n]
 		k := object.Key{Kind: object.ConfigMap, Namespace: o.Namespace, Name: o.Name}
-		documents = append(slices.DeleteFunc(documents, func(d analyze.Document) bool { return d.Key == k }), analyze.Document{Key: k, Object: o})
+		in.Documents = slices.DeleteFunc(in.Documents, func(d analyze.Document) bool { return d.Key == k })
+		in.Documents = append(in.Documents, analyze.Document{Key: k, Object: o})
 	}
-	return documents, err
+	return in, err
 }
 
 // printMigration prints the objects with their comments, and the notes on stderr.

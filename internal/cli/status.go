@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -91,12 +90,6 @@ Problems affect the exit status only with --check.`,
 	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "show only objects in this namespace")
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there are problems")
 	return cmd
-}
-
-func printJSON(w io.Writer, v any) error {
-	enc := json.NewEncoder(w)
-	enc.SetIndent("", "  ")
-	return enc.Encode(v)
 }
 
 // withoutController prints the proxies' own view of their health after a controller query failed. The

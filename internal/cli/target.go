@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/cli/instance"
@@ -44,15 +42,4 @@ func (t *target) clusterFlags(cmd *cobra.Command, prefix string) {
 	s.StringVar(&t.Kubeconfig, "kubeconfig", "", prefix+"path to the kubeconfig file (default: same as kubectl)")
 	s.StringVar(&t.Context, "context", "", prefix+"kubeconfig context to use (default: the current context)")
 	s.StringVar(&t.ReleaseNamespace, "release-namespace", "", prefix+"namespace that Aether is installed in (default: "+remote.DefaultNamespace+")")
-}
-
-func outputFlag(cmd *cobra.Command, output *string, what string) {
-	cmd.Flags().StringVarP(output, "output", "o", "", "output format: json"+what)
-}
-
-func checkOutput(output string) error {
-	if output != "" && output != "json" {
-		return fmt.Errorf("unsupported output format %q: use -o json, or omit -o for text", output)
-	}
-	return nil
 }

@@ -1,31 +1,23 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/labels"
 
+	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source/loader"
 )
 
 // tracing holds the options of the trace command.
 type tracing struct {
-	source  analysis // loads the objects
+	source  inputFlags
 	input   trace.Input
 	client  string
 	gateway string
@@ -109,11 +101,17 @@ func (t *tracing) run(cmd *cobra.Command, files []string) error {
 			return fmt.Errorf("invalid --from %q: %w", t.from, err)
 		}
 	}
-	translation, err := t.load(cmd.Context(), files, cmd.InOrStdin(), cmd.ErrOrStderr())
+	t.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
+	t.source.c.WithoutPods = true
+	in, err := t.source.read(cmd, files)
 	if err != nil {
 		return err
 	}
-	result, err := t.source.trace(cmd.Context(), translation, trace.Query{Request: request, Gateway: t.gateway, From: from})
+	tracer, err := load.NewTracer(in)
+	if err != nil {
+		return err
+	}
+	result, err := tracer.Trace(cmd.Context(), trace.Query{Request: request, Gateway: t.gateway, From: from})
 	switch {
 	case errors.Is(err, trace.ErrAmbiguous):
 		return fmt.Errorf("%w; choose one with --gateway NAMESPACE/NAME", err)
@@ -135,46 +133,6 @@ func failingVerdicts() map[string]trace.Verdict {
 	return map[string]trace.Verdict{"audited": trace.Audited, "denied": trace.Unknown} // an unknown call may be denied
 }
 
-// trace follows a request through the objects that a has loaded.
-func (a *analysis) trace(ctx context.Context, in *analyze.Translation, q trace.Query) (*trace.Result, error) {
-	inMesh := q.From != object.Key{}
-	for _, kind := range []object.Kind{object.Gateway, object.HTTPRoute, object.Service} { // Services map the ports of Gateways
-		if why, unlisted := a.c.Unlisted[kind]; unlisted && (!inMesh || kind == object.Service) {
-			return nil, fmt.Errorf("list the kind %s: %s", kind, why)
-		}
-	}
-	var installation trace.Installation
-	if s := a.settings; a.c.Live {
-		cluster, err := a.at.Installation()
-		if err != nil {
-			return nil, err
-		}
-		installation = trace.Installation{
-			TrustDomain: s.TrustDomain, MeshDomain: s.MeshDomain, Watched: s.Watched,
-			ListPods: func(q analyze.PodQuery) ([]corev1.Pod, error) { return queryPods(ctx, cluster, q) },
-		}
-	}
-	if inMesh {
-		return trace.RunFrom(in, installation, q.From, q.Request)
-	}
-	return trace.Run(in, installation, q.Gateway, q.Request)
-}
-
-// queryPods lets the API server filter the pods.
-func queryPods(ctx context.Context, cluster *remote.Installation, q analyze.PodQuery) ([]corev1.Pod, error) {
-	pods := remote.Collection{Resource: corev1.SchemeGroupVersion.WithResource("pods"), Namespace: q.Namespace}
-	if q.Name != "" {
-		pod, err := remote.Get[corev1.Pod](ctx, cluster, pods, q.Name)
-		if err != nil || pod == nil {
-			return nil, err
-		}
-		return []corev1.Pod{*pod}, nil
-	}
-	by := fields.Set{"spec.serviceAccountName": q.ServiceAccount, "status.podIP": q.IP}
-	maps.DeleteFunc(by, func(_, value string) bool { return value == "" })
-	return remote.Select[corev1.Pod](ctx, cluster, pods, remote.Selector{Labels: labels.Set(q.Labels).String(), Fields: by.String()})
-}
-
 func (t *tracing) check(cmd *cobra.Command, files []string) error {
 	changed := cmd.Flags().Changed
 	switch {
@@ -194,33 +152,4 @@ func (t *tracing) check(cmd *cobra.Command, files []string) error {
 		return fmt.Errorf("invalid --client-address %q: use an IP address", t.client)
 	}
 	return errors.Join(t.source.checkPrefix(), t.source.checkDefaultAccess(), checkOutput(t.output))
-}
-
-// load translates the objects in the files, or in the cluster if there are no files.
-func (t *tracing) load(ctx context.Context, files []string, stdin io.Reader, stderr io.Writer) (*analyze.Translation, error) {
-	t.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
-	t.source.withoutPods = true
-	return t.source.translate(ctx, files, stdin, stderr)
-}
-
-// translate loads the objects in the files, or in the cluster if there are no files, and runs the routing logic.
-func (a *analysis) translate(ctx context.Context, files []string, stdin io.Reader, stderr io.Writer) (*analyze.Translation, error) {
-	a.c.ControllerName, a.c.Now = controllerName, time.Now()
-	reader, err := loader.New(stdin)
-	if err != nil {
-		return nil, err
-	}
-	var documents []analyze.Document
-	if len(files) > 0 {
-		documents, err = a.files(ctx, reader, files)
-	} else {
-		documents, err = a.cluster(ctx, reader, stderr)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if a.c.Live && !a.withoutAether { // the result shows what the installation serves
-		a.c.Assumed.Disabled = true
-	}
-	return analyze.Translate(a.c, documents)
 }

@@ -4,11 +4,10 @@ import (
 	"context"
 
 	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/controller/rotation"
-	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -61,10 +60,8 @@ type Component struct {
 
 // Objects holds the result of "aetherctl analyze".
 type Objects struct {
-	Translation *analyze.Translation
-	Warnings    []string // facts that could not be read
-	// Trace follows a request through Translation.
-	Trace func(context.Context, trace.Query) (*trace.Result, error)
+	*load.Tracer
+	Warnings []string // facts that could not be read
 }
 
 // Workloads holds the pods of a namespace.

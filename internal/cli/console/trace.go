@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
-
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/diagnose/trace"
 )
@@ -61,7 +58,7 @@ func (v *tracePage) query(o *objectIndex) (q trace.Query, err error) {
 		in.URL = "http://" + in.URL
 	}
 	if o != nil {
-		in.Port = o.portBeforeOffset(in.URL)
+		in.Port = o.PortBeforeOffset(in.URL)
 	}
 	for line := range strings.Lines(v.Headers) {
 		if line = strings.TrimSpace(line); line != "" {
@@ -78,22 +75,6 @@ func (v *tracePage) query(o *objectIndex) (q trace.Query, err error) {
 	}
 	q.Request, err = trace.NewRequest(in)
 	return q, err
-}
-
-// portBeforeOffset returns the port of the listener that a standalone instance has moved to a URL's port, or 0.
-func (o *objectIndex) portBeforeOffset(address string) uint16 {
-	u, err := url.Parse(address)
-	if offset := o.Translation.Config.PortOffset; err == nil && offset > 0 {
-		for _, each := range o.Translation.Objects {
-			gw, is := each.(*gatewayv1.Gateway)
-			for i := 0; is && i < len(gw.Spec.Listeners); i++ {
-				if port := gw.Spec.Listeners[i].Port; fmt.Sprint(uint32(port)+offset) == u.Port() {
-					return uint16(port)
-				}
-			}
-		}
-	}
-	return 0
 }
 
 func (v *tracePage) show(r *trace.Result, err error) {

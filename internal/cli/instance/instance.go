@@ -2,7 +2,7 @@
 // installation through package remote.
 //
 // A [Selector] yields an [Instance], whose methods query the controller. A [DataPlane] finds the proxies and agents, and
-// a [Pool] limits the connections to them.
+// a [Pool] limits the connections to them. A query that succeeds in part returns warnings, and never prints them.
 package instance
 
 import (
@@ -32,6 +32,7 @@ type Instance struct {
 	Manifests string              // value of Selector.Dir; may be empty
 
 	Cluster *remote.Installation // nil for a standalone instance
+	Remote  remote.Config        // the configuration of Cluster
 }
 
 // Close closes the connection to the controller.

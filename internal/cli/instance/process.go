@@ -22,8 +22,20 @@ type Process struct {
 	Log     string `json:"log,omitempty"` // log file path, or the kubectl command that shows the log
 }
 
-func (i *Instance) Processes() []Process {
-	out := []Process{{Name: "aetherctl", PID: i.Settings.Supervisor, Running: true}}
+// Processes lists the pods of a cluster installation, or the processes of a standalone instance, which must be running.
+func (i *Instance) Processes(ctx context.Context) ([]Process, error) {
+	if i.Cluster != nil {
+		return i.pods(ctx)
+	}
+	if !i.Running() {
+		return nil, i.NotRunning()
+	}
+	return i.LocalProcesses(), nil
+}
+
+// LocalProcesses lists the supervisor of a standalone instance and its children, whether or not they are running.
+func (i *Instance) LocalProcesses() []Process {
+	out := []Process{{Name: "aetherctl", PID: i.Settings.Supervisor, Running: i.Running()}}
 	for _, name := range []string{"controller", "proxy", "envoy"} {
 		p := Process{Name: name, Log: i.State.Log(name)}
 		if text, err := os.ReadFile(i.State.PIDFile(name)); err == nil {
@@ -57,8 +69,8 @@ func listPods(ctx context.Context, components ...func(context.Context) ([]remote
 	return out, nil
 }
 
-// Pods returns the installation's pods as rows for "get processes".
-func (i *Instance) Pods(ctx context.Context) ([]Process, error) {
+// pods returns the installation's pods as rows for "get processes".
+func (i *Instance) pods(ctx context.Context) ([]Process, error) {
 	pods, err := listPods(ctx, i.Cluster.Controllers, i.Cluster.Proxies, i.Cluster.Registrars, i.Cluster.Agents)
 	if err != nil {
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"aether.io/aether/internal/cli/printer"
@@ -92,36 +91,37 @@ func replicaLines(replicas []fleet.Replica, proxies []fleet.Proxy) []string {
 	return lines
 }
 
-// Proxies lists the proxies of all replicas. It warns on stderr if the list may be incomplete.
-func (i *Instance) Proxies(ctx context.Context, stderr io.Writer) ([]fleet.Proxy, error) {
-	var list []fleet.Proxy
+// Proxies lists the proxies and agents of all replicas. Each warning names a replica whose clients are missing.
+func (i *Instance) Proxies(ctx context.Context) (list []fleet.Proxy, warnings []string, err error) {
 	if err := i.Controller.Get(ctx, inspect.ProxiesPath, &list); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	replicas, err := i.Replicas(ctx)
-	for _, line := range silentReplicas(replicas) {
-		fmt.Fprintln(stderr, "warning: "+printer.OneLine(line))
-	}
-	return list, err
+	return list, silentReplicas(replicas), err
 }
 
-// Identity returns the CA and the certificate requests of all replicas, oldest first. It warns on stderr
-// about each replica whose requests are missing.
-func (i *Instance) Identity(ctx context.Context, stderr io.Writer) (inspect.Identity, error) {
-	var v inspect.Identity
+// Identity returns the CA and the certificate requests of all replicas, oldest first. Each warning names
+// a replica whose requests are missing.
+func (i *Instance) Identity(ctx context.Context) (v inspect.Identity, warnings []string, err error) {
 	if err := i.Controller.Get(ctx, inspect.IdentityPath, &v); err != nil {
-		return v, err
+		return v, nil, err
 	}
 	replicas, err := i.Replicas(ctx)
 	askOthers(ctx, i, replicas, inspect.IdentityPath, func(replica string, other inspect.Identity, err error) {
 		if err != nil {
-			fmt.Fprintf(stderr, "warning: replica %s: cannot read its certificate requests: %v\n", replica, err)
+			warnings = append(warnings, fmt.Sprintf("replica %s: cannot read its certificate requests: %v", replica, err))
 		}
 		v.Issued = append(v.Issued, other.Issued...)
 	})
 	slices.SortStableFunc(v.Issued, func(a, b inspect.Issuance) int { return a.At.Compare(b.At) })
-	return v, err
+	return v, warnings, err
 }
 
 // IsAgent reports whether a client of the controller is an agent of the mesh.
 func IsAgent(p fleet.Proxy) bool { return p.ScopeName == scope.Mesh().String() }
+
+// Resources lists the resources that the controller sends to proxies and agents.
+func (i *Instance) Resources(ctx context.Context) (list []inspect.Resource, err error) {
+	err = i.Controller.Get(ctx, inspect.ResourcesPath, &list)
+	return list, err
+}

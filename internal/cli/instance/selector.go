@@ -129,23 +129,27 @@ var ErrNoCluster = errors.New("no kubeconfig found")
 
 // DialCluster is like Dial, but ignores standalone instances.
 func (s Selector) DialCluster() (*Instance, error) {
-	installation, err := s.Installation()
+	config, err := s.remoteConfig()
 	if err != nil {
 		return nil, err
 	}
-	return &Instance{Cluster: installation, Controller: installation.LeaderClient()}, nil
+	installation, err := remote.New(config)
+	if err != nil {
+		return nil, err
+	}
+	return &Instance{Cluster: installation, Remote: config, Controller: installation.LeaderClient()}, nil
 }
 
 // Installation returns the cluster installation selected by the flags and the kubeconfig.
 func (s Selector) Installation() (*remote.Installation, error) {
-	config, err := s.RemoteConfig()
+	config, err := s.remoteConfig()
 	if err != nil {
 		return nil, err
 	}
 	return remote.New(config)
 }
 
-func (s Selector) RemoteConfig() (remote.Config, error) {
+func (s Selector) remoteConfig() (remote.Config, error) {
 	config, current, err := s.Client()
 	if err != nil {
 		return remote.Config{}, err

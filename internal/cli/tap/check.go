@@ -17,7 +17,6 @@ import (
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/spelling"
-	"aether.io/aether/internal/process/inspect"
 )
 
 // RouteKinds lists the kinds of routes that have requests.
@@ -75,8 +74,8 @@ func checkService(ctx context.Context, i *instance.Instance, f Filter) (notes []
 			}
 		}
 	}
-	var resources []inspect.Resource
-	if err := i.Controller.Get(ctx, inspect.ResourcesPath, &resources); err != nil {
+	resources, err := i.Resources(ctx)
+	if err != nil {
 		return cannotCheck(i, f, err), nil
 	}
 	for _, r := range resources {

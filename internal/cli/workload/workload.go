@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -51,31 +50,28 @@ type meshView struct {
 	live             *instance.MeshConfig         // nil if unknown
 }
 
-// List lists the pods of a namespace, or of all namespaces if it is "". It writes warnings about
-// missing permissions to stderr.
-func List(ctx context.Context, i *instance.Instance, namespace string, stderr io.Writer) ([]Pod, error) {
+// List describes the pods of a namespace, or of all namespaces if it is "". The instance must be on a cluster. The
+// warnings name the facts that could not be read.
+func List(ctx context.Context, i *instance.Instance, namespace string) (pods []Pod, warnings []string, err error) {
 	cluster := i.Cluster
 	v, warnings, err := readMeshView(ctx, cluster, namespace)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	unknown, err := v.readPolicies(ctx, cluster, namespace)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	unlisted, err := v.readServices(ctx, cluster, namespace)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	warnings = slices.Concat(warnings, unknown, unlisted, v.readController(ctx, i))
-	out := []Pod{}
-	if err := cluster.VisitPods(ctx, namespace, func(p *corev1.Pod) { out = append(out, v.describe(p)) }); err != nil {
-		return nil, err
+	pods = []Pod{}
+	if err := cluster.VisitPods(ctx, namespace, func(p *corev1.Pod) { pods = append(pods, v.describe(p)) }); err != nil {
+		return nil, nil, err
 	}
-	for _, w := range warnings {
-		fmt.Fprintln(stderr, "aetherctl: "+w)
-	}
-	return out, nil
+	return pods, warnings, nil
 }
 
 func readMeshView(ctx context.Context, cluster *remote.Installation, namespace string) (v meshView, warnings []string, err error) {
