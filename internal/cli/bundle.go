@@ -103,13 +103,14 @@ func (o *bundleOptions) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	defer i.Close()
-	c := &collector{options: o, instance: i, archive: bundle.New(), maxBytes: int64(maxBytes)}
-	if err := c.run(ctx); err != nil {
+	limits := bundle.Limits{Bytes: maxBytes, Pods: o.maxPods, LogLines: o.logLines, Timeout: time.Duration(o.timeout)}
+	archive, err := bundle.Collect(ctx, i, limits)
+	if err != nil {
 		return err
 	}
 	var index bundle.Index
 	if err := bundle.CreateFile(o.file, func(w io.Writer) (err error) {
-		index, err = c.archive.Write(w, maxBytes, now)
+		index, err = archive.Write(w, maxBytes, now)
 		return errors.Join(err, ctx.Err())
 	}); err != nil {
 		return err

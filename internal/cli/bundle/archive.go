@@ -1,4 +1,4 @@
-// Package bundle writes the archive of "aetherctl bundle". It collects nothing itself: the command adds
+// Package bundle collects and writes the archive of "aetherctl bundle". [Collect] adds
 // parts to an Archive, and each part is masked on its way out.
 //
 // Masking has three steps. Objects keep only the values that an allowlist names (object.go). All other

@@ -1,4 +1,4 @@
-package cli
+package bundle
 
 import (
 	"context"
@@ -12,7 +12,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/diagnose/analyze"
@@ -20,26 +19,42 @@ import (
 	"aether.io/aether/internal/process/version"
 )
 
+// Limits bounds the work of [Collect]. There are no defaults.
+type Limits struct {
+	Bytes    int           // size of a page of the controller
+	Pods     int           // number of pods whose logs and metrics are collected
+	LogLines int           // number of recent lines of each log
+	Timeout  time.Duration // parts that need longer are listed as missing
+}
+
+// Collect returns the state of an instance, which should be selected with [instance.Selector.ForBundle]. A part that
+// cannot be read is listed as missing. Collect fails only if there is nothing to inspect, or if ctx is canceled.
+func Collect(ctx context.Context, i *instance.Instance, limits Limits) (*Archive, error) {
+	c := &collector{limits: limits, instance: i, archive: New()}
+	if err := c.run(ctx); err != nil {
+		return nil, err
+	}
+	return c.archive, nil
+}
+
 // collector fills an archive. Its parts are collected concurrently, so that one that hangs costs no other.
 type collector struct {
-	options  *bundleOptions
+	limits   Limits
 	instance *instance.Instance
-	archive  *bundle.Archive
-	maxBytes int64
+	archive  *Archive
 
 	tasks sync.WaitGroup
 }
 
-// bundleVersions is the content of versions.json. The versions of proxies and pods are in their own parts.
-type bundleVersions struct {
+// versions is the content of versions.json. The versions of proxies and pods are in their own parts.
+type versions struct {
 	Aetherctl  version.Build `json:"aetherctl"`
 	Mode       string        `json:"mode"`
 	Kubernetes string        `json:"kubernetes,omitempty"`
 }
 
-// run collects all parts. It fails only if there is nothing to inspect, or if ctx is canceled.
 func (c *collector) run(ctx context.Context) error {
-	limited, cancel := context.WithTimeoutCause(ctx, time.Duration(c.options.timeout), fmt.Errorf("timed out after %s; raise --timeout", &c.options.timeout))
+	limited, cancel := context.WithTimeoutCause(ctx, c.limits.Timeout, fmt.Errorf("timed out after %s; raise --timeout", c.limits.Timeout))
 	defer cancel()
 	start := c.startStandalone
 	if c.instance.Cluster != nil {
@@ -164,7 +179,7 @@ func (c *collector) startController(ctx context.Context) {
 }
 
 func (c *collector) page(ctx context.Context, from *inspect.Client, path string) (page json.RawMessage, err error) {
-	err = from.GetAtMost(ctx, path, c.maxBytes, &page)
+	err = from.GetAtMost(ctx, path, int64(c.limits.Bytes), &page)
 	return page, c.explain(err)
 }
 
@@ -204,8 +219,8 @@ func (c *collector) explainProcess(err error) error {
 }
 
 // log collects the end of a log.
-func (c *collector) log(name string, r io.Reader, p bundle.Program) error {
-	lines, err := bundle.Tail(r, p, c.options.logLines)
+func (c *collector) log(name string, r io.Reader, p Program) error {
+	lines, err := Tail(r, p, c.limits.LogLines)
 	c.archive.AddLog(name, lines)
 	return err
 }

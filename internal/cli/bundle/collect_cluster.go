@@ -1,10 +1,9 @@
-package cli
+package bundle
 
 import (
 	"context"
 	"encoding/json"
 	"net/url"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
@@ -29,10 +28,10 @@ func (c *collector) startCluster(ctx context.Context) error {
 		return err
 	}
 	c.report(ctx, "versions.json", func() (any, []string, error) {
-		return bundleVersions{Aetherctl: version.Get(), Mode: "cluster", Kubernetes: kubernetes}, nil, nil
+		return versions{Aetherctl: version.Get(), Mode: "cluster", Kubernetes: kubernetes}, nil, nil
 	})
 	c.report(ctx, "check.json", func() (any, []string, error) {
-		report, err := check.Run(ctx, check.Config{Remote: config, Timeout: time.Duration(c.options.timeout)})
+		report, err := check.Run(ctx, check.Config{Remote: config, Timeout: c.limits.Timeout})
 		if !report.Complete {
 			return report, []string{"some checks need Secrets, ConfigMaps or more permissions; run \"aetherctl check\" for their results"}, err
 		}

@@ -1,4 +1,4 @@
-package cli
+package bundle
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
@@ -50,7 +49,7 @@ func (c *collector) pods(ctx context.Context, name string) error {
 	}
 	pods = append(pods, dedicated...)
 	sortByRelevance(pods, c.laggards(ctx))
-	chosen := pods[:min(len(pods), c.options.maxPods)]
+	chosen := pods[:min(len(pods), c.limits.Pods)]
 	if len(chosen) < len(pods) {
 		c.archive.Omit("pods", fmt.Sprintf("pod limit: has %d of the %d pods in pods.json; raise --max-pods", len(chosen), len(pods)))
 	}
@@ -65,7 +64,7 @@ func (c *collector) pods(ctx context.Context, name string) error {
 	c.report(ctx, "events.json", func() (any, []string, error) { return c.events(ctx, list) })
 	c.start(ctx, "pods", func(string) error {
 		slice.ParallelMap(chosen, parallelQueries, func(p corev1.Pod) struct{} {
-			dir := bundle.Name("pods", p.Namespace, p.Name)
+			dir := Name("pods", p.Namespace, p.Name)
 			c.note(ctx, dir, c.pod(ctx, dir, &p))
 			return struct{}{}
 		})
@@ -121,7 +120,7 @@ func (c *collector) pod(ctx context.Context, dir string, pod *corev1.Pod) error 
 	}
 	p := remote.SummarizePod(pod)
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		name := dir + "/" + bundle.Name(s.Name)
+		name := dir + "/" + Name(s.Name)
 		if s.Name != "envoy" && !strings.HasPrefix(s.Name, "aether") {
 			c.archive.Omit(name+".log", "the container is not Aether's, so its log could hold anything")
 			continue
@@ -145,9 +144,9 @@ func (c *collector) pod(ctx context.Context, dir string, pod *corev1.Pod) error 
 }
 
 func (c *collector) containerLog(ctx context.Context, name string, p remote.Pod, options corev1.PodLogOptions) error {
-	lines, program := int64(c.options.logLines), bundle.Aether
+	lines, program := int64(c.limits.LogLines), Aether
 	if options.Container == "envoy" {
-		lines, program = lines*accessLogFactor, bundle.Envoy
+		lines, program = lines*accessLogFactor, Envoy
 	}
 	options.TailLines, options.LimitBytes = &lines, new(lines*bytesPerLogLine)
 	body, err := c.instance.Cluster.Log(ctx, p, &options)

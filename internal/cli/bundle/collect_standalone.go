@@ -1,4 +1,4 @@
-package cli
+package bundle
 
 import (
 	"bufio"
@@ -13,7 +13,6 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
@@ -34,7 +33,7 @@ func (c *collector) startStandalone(ctx context.Context) error {
 		}
 	}
 	c.report(ctx, "versions.json", func() (any, []string, error) {
-		return bundleVersions{Aetherctl: version.Get(), Mode: "standalone"}, nil, nil
+		return versions{Aetherctl: version.Get(), Mode: "standalone"}, nil, nil
 	})
 	c.start(ctx, "settings.json", func(name string) error {
 		settings, err := standalone.ReadSettings(i.State)
@@ -54,8 +53,8 @@ func (c *collector) startStandalone(ctx context.Context) error {
 		defer proxy.Close()
 		c.process(ctx, "processes/proxy", proxy, true)
 	})
-	for process, program := range map[string]bundle.Program{"controller": bundle.Aether, "proxy": bundle.Aether, "envoy": bundle.Envoy} {
-		c.start(ctx, bundle.Name("processes", process, process+".log"), func(name string) error { return c.logFile(name, i.State.Log(process), program) })
+	for process, program := range map[string]Program{"controller": Aether, "proxy": Aether, "envoy": Envoy} {
+		c.start(ctx, Name("processes", process, process+".log"), func(name string) error { return c.logFile(name, i.State.Log(process), program) })
 	}
 	if dir == "" {
 		c.archive.Omit("objects", "the manifest directory is unknown; pass --dir")
@@ -69,7 +68,7 @@ func (c *collector) startStandalone(ctx context.Context) error {
 // bytesPerLogLine converts --log-lines into the number of bytes to read from the end of a log.
 const bytesPerLogLine = 4 << 10
 
-func (c *collector) logFile(name, path string, p bundle.Program) error {
+func (c *collector) logFile(name, path string, p Program) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -79,7 +78,7 @@ func (c *collector) logFile(name, path string, p bundle.Program) error {
 	if err != nil {
 		return err
 	}
-	start := max(0, info.Size()-int64(c.options.logLines)*bytesPerLogLine)
+	start := max(0, info.Size()-int64(c.limits.LogLines)*bytesPerLogLine)
 	in := bufio.NewReader(io.NewSectionReader(f, start, info.Size()-start))
 	if start > 0 {
 		_, _ = in.ReadString('\n') // the first line is incomplete; an error recurs below

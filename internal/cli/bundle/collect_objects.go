@@ -1,4 +1,4 @@
-package cli
+package bundle
 
 import (
 	"cmp"
@@ -8,7 +8,6 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"aether.io/aether/internal/cli/bundle"
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
@@ -17,7 +16,7 @@ import (
 
 // objectsPart returns the name of the part that holds the objects of a kind.
 func objectsPart(d object.Descriptor) string {
-	return bundle.Name("objects", d.Resource.Resource+".json")
+	return Name("objects", d.Resource.Resource+".json")
 }
 
 // bundledObject has the fields that decide whether an object belongs in a bundle.
