@@ -13,7 +13,6 @@ import (
 
 	"aether.io/aether/internal/cli/console"
 	"aether.io/aether/internal/cli/instance"
-	"aether.io/aether/internal/cli/top"
 )
 
 // consoleQPS lets the console list a large cluster in seconds. Its feeds pause between loads.
@@ -63,9 +62,7 @@ func (o *consoleOptions) run(ctx context.Context, out, stderr io.Writer) error {
 	if i.Cluster == nil && !i.Running() {
 		return i.NotRunning()
 	}
-	source := &consoleSource{instance: i, fleet: top.NewSession(i)}
-	defer source.fleet.Close()
-	c, err := console.New(source.functions())
+	c, err := console.New(i)
 	if err != nil {
 		return err
 	}
@@ -74,7 +71,7 @@ func (o *consoleOptions) run(ctx context.Context, out, stderr io.Writer) error {
 		return fmt.Errorf("%w; choose another port with --port", err)
 	}
 	fmt.Fprintln(out, c.URL(l.Addr()))
-	fmt.Fprintf(stderr, "%s. Press Ctrl-C to stop the console.\n", source.location())
+	fmt.Fprintf(stderr, "%s. Press Ctrl-C to stop the console.\n", c.Location())
 	if !o.noBrowser {
 		if err := openBrowser(context.WithoutCancel(ctx), c.LaunchURL(l.Addr())); err != nil {
 			fmt.Fprintf(stderr, "Open the address in a browser; starting one failed: %v\n", err)

@@ -1,5 +1,5 @@
-// Package console serves the pages of "aetherctl console". It renders HTML from the results of a [Source], which
-// wraps the code behind the other commands, and changes nothing.
+// Package console serves the pages of "aetherctl console". It renders HTML from the results of the packages
+// that the other commands use, and changes nothing.
 //
 // Each result is kept in a feed that reloads it while a page needs it, so a request never waits for a slow cluster.
 // The browser fetches its page again every few seconds, and patches the differences in. ADR 0083 has the reasons.
@@ -17,7 +17,9 @@ import (
 	"time"
 
 	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/tap"
+	"aether.io/aether/internal/cli/top"
 )
 
 // Limits on the feeds that depend on the page.
@@ -28,7 +30,7 @@ const (
 
 // Console is the web server. Its addresses are valid until Run returns.
 type Console struct {
-	source Source
+	source *source
 	guard  *guard
 	pages  map[string]*template.Template
 
@@ -44,14 +46,18 @@ type Console struct {
 	statusHash uint64 // the hash of the last Status that was read; only the status feed uses it
 }
 
-// New returns a Console with a new token.
-func New(source Source) (*Console, error) {
+// New returns a Console for an instance, with a new token.
+func New(i *instance.Instance) (*Console, error) {
 	pages, err := parsePages()
 	if err != nil {
 		return nil, fmt.Errorf("parse the console's templates: %w", err)
 	}
-	return &Console{source: source, pages: pages, guard: &guard{token: rand.Text(), ticket: rand.Text()}}, nil
+	s := &source{instance: i, session: top.NewSession(i)}
+	return &Console{source: s, pages: pages, guard: &guard{token: rand.Text(), ticket: rand.Text()}}, nil
 }
+
+// Location names the cluster or the manifest directory that the console shows.
+func (c *Console) Location() string { return c.source.location() }
 
 // URL returns the address of the first page for a listener. It holds the token.
 func (c *Console) URL(at net.Addr) string { return "http://" + at.String() + "/" + c.guard.token + "/" }
@@ -77,6 +83,7 @@ func (c *Console) Run(ctx context.Context, l net.Listener) error {
 	err := server.Serve(l)
 	stop()
 	tasks.Wait()
+	c.source.session.Close()
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
@@ -99,19 +106,20 @@ func (c *Console) handler() http.Handler {
 func (c *Console) startFeeds(spawn spawner) {
 	s := c.source
 	c.status = newFeed(spawn, schedule{what: "the controller's status", interval: 3 * time.Second}, c.loadStatus)
-	c.components = newFeed(spawn, schedule{what: "Aether's components", interval: 5 * time.Second}, stateless(s.Components))
+	c.components = newFeed(spawn, schedule{what: "Aether's components", interval: 5 * time.Second}, stateless(s.components))
 	c.objects = newFeed(spawn, schedule{what: "the objects", interval: 2 * time.Minute}, c.loadObjects)
 	c.traffic = newFeed(spawn, schedule{what: "live traffic", interval: 2 * time.Second, linger: historyLength, rest: 1}, c.loadTraffic)
-	if s.Checks != nil {
-		c.checks = newFeed(spawn, schedule{what: "the installation checks", interval: time.Minute, rest: 10}, stateless(s.Checks))
+	if s.onCluster() {
+		c.checks = newFeed(spawn, schedule{what: "the installation checks", interval: time.Minute, rest: 10}, stateless(s.checks))
 	}
 	c.workloads = feeds[string, Workloads]{limit: maxNamespaces, create: func(namespace string) *feed[Workloads] {
 		return newFeed(spawn, schedule{what: "the pods of namespace " + namespace, interval: 15 * time.Second},
-			func(ctx context.Context, _ Workloads) (Workloads, error) { return s.Workloads(ctx, namespace) })
+			func(ctx context.Context, _ Workloads) (Workloads, error) { return s.workloads(ctx, namespace) })
 	}}
 	c.taps = feeds[tap.Filter, *requestLog]{limit: maxTaps, create: func(filter tap.Filter) *feed[*requestLog] {
-		t := s.Tap(filter)
-		f := newFeed(spawn, schedule{what: "requests", interval: time.Second, rest: 1}, t.extend)
+		t := tap.NewSession(s.instance, filter)
+		f := newFeed(spawn, schedule{what: "requests", interval: time.Second, rest: 1},
+			func(ctx context.Context, last *requestLog) (*requestLog, error) { return extend(ctx, t, last) })
 		f.idle = t.Close
 		return f
 	}}

@@ -32,7 +32,7 @@ type documentIndex struct {
 
 // loadStatus also expires the objects if a status has changed, which any edit of a route or a policy causes.
 func (c *Console) loadStatus(ctx context.Context, last *statusIndex) (*statusIndex, error) {
-	s, err := c.source.Status(ctx)
+	s, err := c.source.status(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ type objectIndex struct {
 
 func (c *Console) loadObjects(ctx context.Context, _ *objectIndex) (*objectIndex, error) {
 	c.status.await(ctx, statusLead) // the status is enough for a first page, so it gets the processors first
-	o, err := c.source.Objects(ctx)
+	o, err := c.source.objects(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ type podGroup struct {
 func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 	p.Title = "Mesh"
 	v := meshPage{Namespace: p.query.Get("namespace"), Service: p.query.Get("service"), Search: p.query.Get("q")}
-	if c.source.Workloads == nil {
+	if !c.source.onCluster() {
 		p.note(neutral, "Standalone mode has no mesh, so the view shows only the calls of Gateways.")
 	}
 	c.traffic.want()
@@ -88,7 +88,7 @@ func (c *Console) meshView(ctx context.Context, p *page) meshPage {
 	}
 	set := newCallSet(v.Namespace, pods, proxies)
 	calls := set.collect(traffic.Report, v.Service)
-	if others := mutualNamespaces(calls, v.Namespace); len(others) > 0 && c.source.Workloads != nil {
+	if others := mutualNamespaces(calls, v.Namespace); len(others) > 0 && c.source.onCluster() {
 		for _, namespace := range others[:min(len(others), maxNeighbors)] {
 			set.addPods(namespace, c.workloads.get(namespace).read(ctx).value.Pods) // without them, accounts have their own nodes
 		}
@@ -104,7 +104,7 @@ func isNamespace(name string) bool { return len(validation.IsDNS1123Label(name))
 
 // readPods returns the pods of a namespace. It reports the Services without endpoints, or only the given one.
 func (c *Console) readPods(ctx context.Context, p *page, namespace, service string) []Workload {
-	if c.source.Workloads == nil {
+	if !c.source.onCluster() {
 		return nil
 	}
 	w := read(ctx, p, c.workloads.get(namespace), "their membership and the Services of callers")

@@ -151,7 +151,7 @@ func parsePages() (map[string]*template.Template, error) {
 func serve[T any](c *Console, name string, build func(context.Context, *page) T) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := &page{
-			Section: name, Location: c.source.Location, RefreshSeconds: 2,
+			Section: name, Location: c.Location(), RefreshSeconds: 2,
 			query: r.URL.Query(), isRefresh: r.Header.Get("Aether-Refresh") != "", status: http.StatusOK,
 		}
 		view := build(r.Context(), p)

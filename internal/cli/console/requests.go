@@ -44,7 +44,7 @@ func (r request) Badge() badge {
 }
 
 // extend returns the log with the requests since the last poll.
-func (t Tap) extend(ctx context.Context, last *requestLog) (*requestLog, error) {
+func extend(ctx context.Context, t *tap.Session, last *requestLog) (*requestLog, error) {
 	batch, err := t.Poll(ctx)
 	next := requestLog{}
 	if last != nil {
@@ -101,7 +101,7 @@ func (c *Console) requestsView(ctx context.Context, p *page) requestsPage {
 		v.Error = err.Error()
 		return v
 	}
-	if v.IsService && c.source.Workloads != nil && isNamespace(k.Namespace) {
+	if v.IsService && c.source.onCluster() && isNamespace(k.Namespace) {
 		c.workloads.get(k.Namespace).want().value.noteRoute(p, k.Name)
 	}
 	f := c.taps.get(filter)

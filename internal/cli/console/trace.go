@@ -30,7 +30,7 @@ type tracePage struct {
 func (c *Console) traceView(ctx context.Context, p *page) tracePage {
 	p.Title, p.RefreshSeconds = "Trace", 5
 	get := func(name string) string { return strings.TrimSpace(p.query.Get(name)) }
-	v := tracePage{URL: get("url"), Method: get("method"), Headers: get("headers"), Gateway: get("gateway"), From: get("from"), HasMesh: c.source.Workloads != nil}
+	v := tracePage{URL: get("url"), Method: get("method"), Headers: get("headers"), Gateway: get("gateway"), From: get("from"), HasMesh: c.source.onCluster()}
 	c.status.want() // a change of status reloads the objects
 	if v.URL != "" && !p.isRefresh {
 		c.objects.refresh() // no status shows a change of endpoints

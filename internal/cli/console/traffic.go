@@ -29,7 +29,7 @@ type sample struct {
 }
 
 func (c *Console) loadTraffic(ctx context.Context, last *trafficHistory) (*trafficHistory, error) {
-	report, err := c.source.Traffic(ctx)
+	report, err := c.source.traffic(ctx)
 	next, now := &trafficHistory{Report: report}, time.Now()
 	if last != nil {
 		next.samples = slices.DeleteFunc(slices.Clone(last.samples), func(s sample) bool { return now.Sub(s.at) > historyLength })
