@@ -61,6 +61,8 @@ func checkImport(pkg, importPath string) string {
 	switch {
 	case !ours && folderOf(pkg, pure) >= 0 && folderOf(other, impure) >= 0:
 		return "a pure package uses no I/O or logger"
+	case strings.HasPrefix(pkg, "internal/cli/") && within(other, "github.com/spf13"):
+		return "only the root of internal/cli defines commands and flags"
 	case !ours:
 		return ""
 	case folderOf(other, layers) > folderOf(pkg, layers):
@@ -133,6 +135,7 @@ func TestImportRulesDetectViolations(t *testing.T) {
 		"internal/envoy/route":       "k8s.io/client-go/kubernetes",
 		"internal/model/scope":       module + "internal/process/journal",
 		"internal/cli":               module + "test/framework/echo",
+		"internal/cli/instance":      "github.com/spf13/cobra",
 		"internal/routing/ingress":   module + "internal/diagnose/analyze",
 		"internal/diagnose/trace":    "os",
 		"internal/controller":        module + "internal/proxy/xds",

@@ -1,5 +1,6 @@
-// Package cli implements the aetherctl commands. A command that inspects a running Aether talks to
-// a standalone instance over its Unix socket, or to a cluster installation through package remote.
+// Package cli defines the commands of aetherctl: their flags, help and output. The packages below it do the work, and
+// the console shares them: instance selects and queries a running Aether, load reads objects for an analysis, and
+// workload describes the pods of the mesh. Most others are named after their command.
 package cli
 
 import (
