@@ -41,8 +41,25 @@ func NewCommand(env Environment) *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	cmd.AddCommand(standaloneCommand(env), envoyCommand(env), statusCommand(env), checkCommand(), getCommand(env), topCommand(env), tapCommand(env), consoleCommand(env), configCommand(env), caCommand(env), discoveryCommand(), identityCommand(), meshCommand(), policyCommand(), analyzeCommand(), traceCommand(), migrateCommand(), explainCommand(), bundleCommand(env), versionCommand())
+	addSection(cmd, "Inspection", statusCommand(env), checkCommand(), getCommand(env), topCommand(env), tapCommand(env),
+		consoleCommand(env), bundleCommand(env))
+	addSection(cmd, "Configuration", analyzeCommand(), explainCommand(), traceCommand(), migrateCommand(), configCommand(env),
+		policyCommand())
+	addSection(cmd, "Administration", caCommand(env), identityCommand(), meshCommand(), discoveryCommand())
+	addSection(cmd, "Standalone", standaloneCommand(env), envoyCommand(env))
+	addSection(cmd, "Other", versionCommand())
+	cmd.SetHelpCommandGroupID("Other")
+	cmd.SetCompletionCommandGroupID("Other")
 	return cmd
+}
+
+// addSection adds commands under one heading of the help. Parsers of the help rely on the heading's last word.
+func addSection(root *cobra.Command, name string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: name, Title: name + " Commands:"})
+	for _, cmd := range commands {
+		cmd.GroupID = name
+	}
+	root.AddCommand(commands...)
 }
 
 // group returns a command that only holds subcommands. An unknown subcommand is an error. By default

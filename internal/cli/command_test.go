@@ -79,3 +79,17 @@ func TestUnknownSubcommandExitsWith2(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryCommandHasAGroupInTheHelp(t *testing.T) {
+	root := NewCommand(Environment{})
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd()
+	for _, cmd := range root.Commands() {
+		if !root.ContainsGroup(cmd.GroupID) {
+			t.Errorf("command %s has no group; add it with addSection", cmd.Name())
+		}
+	}
+	if help := root.UsageString(); !strings.Contains(help, "\nStandalone Commands:\n  envoy ") {
+		t.Errorf("the help lacks the groups:\n%s", help)
+	}
+}

@@ -52,6 +52,9 @@ func (tr tree) run(t *testing.T, dir, line string, env ...string) result {
 
 var flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)( \S+)?  .*?(?:\((default [^()]+)\))?$`)
 
+// commandList matches a list of commands in a help text, under "Available Commands" or the heading of a group.
+var commandList = regexp.MustCompile(`(?m)^\w+ Commands:\n((?:  .+\n)+)`)
+
 // commands extracts commands, aliases, flags and the flags' defaults from the output of --help.
 func commands(t *testing.T, tr tree) names {
 	found, dir := names{}, t.TempDir()
@@ -76,8 +79,10 @@ func commands(t *testing.T, tr tree) names {
 				found.addf("%s %s (short %s)", command, m[2], m[1])
 			}
 		}
-		for line := range strings.Lines(section("Available Commands")) {
-			visit(command + " " + strings.Fields(line)[0])
+		for _, list := range commandList.FindAllStringSubmatch(help, -1) {
+			for line := range strings.Lines(list[1]) {
+				visit(command + " " + strings.Fields(line)[0])
+			}
 		}
 	}
 	for _, program := range tr.programs(t) {

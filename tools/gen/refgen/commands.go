@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -60,18 +61,19 @@ func help(ctx context.Context, words []string) (string, error) {
 	return string(out), nil
 }
 
-// subcommands returns the commands that a help text lists, except help and completion.
+// commandList matches a list of commands in a help text, under "Available Commands" or the heading of a group.
+var commandList = regexp.MustCompile(`(?m)^\w+ Commands:\n((?:  .+\n)+)`)
+
+// subcommands returns the sorted commands that a help text lists, except help and completion.
 func subcommands(text string) []string {
-	_, list, found := strings.Cut(text, "Available Commands:\n")
-	if !found {
-		return nil
-	}
-	list, _, _ = strings.Cut(list, "\n\n")
 	var names []string
-	for line := range strings.Lines(list) {
-		if words := strings.Fields(line); len(words) > 0 && words[0] != "completion" && words[0] != "help" {
-			names = append(names, words[0])
+	for _, list := range commandList.FindAllStringSubmatch(text, -1) {
+		for line := range strings.Lines(list[1]) {
+			if words := strings.Fields(line); len(words) > 0 && words[0] != "completion" && words[0] != "help" {
+				names = append(names, words[0])
+			}
 		}
 	}
+	slices.Sort(names)
 	return names
 }

@@ -43,6 +43,10 @@ func TestSubcommandsAreParsedFromHelp(t *testing.T) {
 	if got := subcommands(text); !slices.Equal(got, []string{"get", "status"}) {
 		t.Errorf("got %v", got)
 	}
+	grouped := "Inspection Commands:\n  top  Show\n\nOther Commands:\n  get  List\n  help  Help\n\nFlags:\n  -h\n"
+	if got := subcommands(grouped); !slices.Equal(got, []string{"get", "top"}) {
+		t.Errorf("got %v from groups", got)
+	}
 	if got := subcommands("Flags:\n"); got != nil {
 		t.Errorf("a program without commands has %v", got)
 	}
