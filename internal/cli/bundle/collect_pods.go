@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
@@ -63,7 +64,7 @@ func (c *collector) pods(ctx context.Context, name string) error {
 	}
 	c.report(ctx, "events.json", func() (any, []string, error) { return c.events(ctx, list) })
 	c.start(ctx, "pods", func(string) error {
-		slice.ParallelMap(chosen, parallelQueries, func(p corev1.Pod) struct{} {
+		slice.ParallelMap(chosen, instance.ParallelReads, func(p corev1.Pod) struct{} {
 			dir := Name("pods", p.Namespace, p.Name)
 			c.note(ctx, dir, c.pod(ctx, dir, &p))
 			return struct{}{}
@@ -198,6 +199,3 @@ func (c *collector) events(ctx context.Context, pods []bundledPod) (out []bundle
 	slices.SortStableFunc(out, func(a, b bundledEvent) int { return b.Last.Compare(a.Last) })
 	return out, warnings, nil
 }
-
-// parallelQueries limits the number of pods that are read at a time.
-const parallelQueries = 16

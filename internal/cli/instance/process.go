@@ -93,16 +93,13 @@ type ProxyState struct {
 	Err   error // why the query failed
 }
 
-// parallelQueries limits the number of open tunnels. A cluster has one agent for each node.
-const parallelQueries = 16
-
 // QueryProxies queries each proxy and agent directly. It is the fallback when no controller is available.
 func (i *Instance) QueryProxies(ctx context.Context) ([]ProxyState, error) {
 	pods, err := listPods(ctx, i.Cluster.Proxies, i.Cluster.Agents)
 	if err != nil {
 		return nil, err
 	}
-	return slice.ParallelMap(pods, parallelQueries, func(p remote.Pod) ProxyState {
+	return slice.ParallelMap(pods, ParallelReads, func(p remote.Pod) ProxyState {
 		c := i.Cluster.PodClient(p)
 		defer c.Close()
 		s := ProxyState{Pod: p}

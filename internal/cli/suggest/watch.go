@@ -7,15 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/mesh/observe"
@@ -27,8 +26,9 @@ import (
 const (
 	// interval is the time between readings of the agents and of the namespace's pods.
 	interval = 5 * time.Second
-	// lastReadingTimeout limits the reading after the period, which an interrupt does not cancel.
-	lastReadingTimeout = 20 * time.Second
+	// lastReadingTimeout limits the reading after the period, which an interrupt does not cancel. It allows for
+	// a new port-forward to each node.
+	lastReadingTimeout = observe.Expiry
 
 	maxReportBytes = 32 << 20
 	// parallelAgents is high, because a watch expires if unreachable agents delay its next reading for too long.
@@ -43,8 +43,15 @@ type Watch struct {
 	namespace, name string
 	survey          *Survey
 
-	agents      map[string]*inspect.Client // by pod and node
+	agents      instance.Pool[*agent] // by pod and node
 	needsOwners bool
+}
+
+// agent is the client of one agent, with the result of its last reading.
+type agent struct {
+	*inspect.Client
+	report observe.Report
+	err    error
 }
 
 // StartWatch makes the agents record. It fails unless one of them answers. The caller must close the Watch.
@@ -66,7 +73,7 @@ func StartWatch(ctx context.Context, cluster *remote.Installation, namespace str
 	}
 	w := &Watch{
 		cluster: cluster, namespace: namespace, name: rand.Text(), survey: New(namespace, settings.TrustDomain),
-		agents: map[string]*inspect.Client{}, needsOwners: true,
+		needsOwners: true,
 	}
 	if err := cmp.Or(w.listPods(ctx), w.listPolicies(ctx), w.listAgents(ctx)); err != nil {
 		return nil, err
@@ -95,11 +102,7 @@ func (w *Watch) Run(ctx context.Context, duration time.Duration) *Result {
 }
 
 // Close closes the connections to the agents.
-func (w *Watch) Close() {
-	for _, client := range w.agents {
-		client.Close()
-	}
-}
+func (w *Watch) Close() { w.agents.Set(nil) }
 
 // poll takes further readings. With last, the agents stop recording.
 func (w *Watch) poll(ctx context.Context, last bool) {
@@ -171,41 +174,43 @@ func (w *Watch) listAgents(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	running := map[string]*inspect.Client{}
+	w.setAgents(pods, w.cluster.PodClient)
+	return nil
+}
+
+// setAgents replaces the agents, and records those that have started late, have stopped or cannot be read.
+func (w *Watch) setAgents(pods []remote.Pod, connect func(remote.Pod) *inspect.Client) {
+	known, running := maps.Collect(w.agents.All()), map[string]*agent{}
 	for _, p := range pods {
 		name := p.Name + " on node " + p.Node
 		if !p.Running {
 			w.survey.AddReading(name, observe.Report{}, fmt.Errorf("the pod is %s", p.State))
 			continue
 		}
-		running[name] = cmp.Or(w.agents[name], w.cluster.PodClient(p))
-		delete(w.agents, name)
+		if known[name] == nil && w.survey.HasReport() { // it records nothing before its first reading
+			w.survey.AddReading(name, observe.Report{}, errors.New("the pod has just started"))
+		}
+		running[name] = &agent{Client: connect(p)}
 	}
-	for name, client := range w.agents {
-		client.Close()
-		w.survey.AddReading(name, observe.Report{}, errors.New("the pod has stopped"))
+	for name := range known {
+		if running[name] == nil {
+			w.survey.AddReading(name, observe.Report{}, errors.New("the pod has stopped"))
+		}
 	}
-	w.agents = running
-	return nil
+	w.agents.Set(running)
 }
 
-// readAgents returns the first failure.
+// readAgents starts or prolongs the watch of each agent. It returns the first failure.
 func (w *Watch) readAgents(ctx context.Context, last bool) (first error) {
-	names := slices.Sorted(maps.Keys(w.agents))
-	reports, errs := make([]observe.Report, len(names)), make([]error, len(names))
-	var all errgroup.Group
-	all.SetLimit(parallelAgents)
-	for i, name := range names {
-		all.Go(func() error {
-			errs[i] = w.agents[name].GetAtMost(ctx, observe.Query(w.namespace, w.name, last), maxReportBytes, &reports[i])
-			return nil
-		})
-	}
-	_ = all.Wait() // errs has the failures
-	for i, name := range names {
-		w.survey.AddReading(name, reports[i], errs[i])
-		if errs[i] != nil {
-			first = cmp.Or(first, fmt.Errorf("read agent %s: %w", name, errs[i]))
+	_ = w.agents.Poll(ctx, parallelAgents, func(a *agent) error { // each agent holds its failure
+		a.report = observe.Report{} // the survey keeps the slices of the previous one
+		a.err = a.GetAtMost(ctx, observe.Query(w.namespace, w.name, last), maxReportBytes, &a.report)
+		return a.err
+	})
+	for name, a := range w.agents.All() {
+		w.survey.AddReading(name, a.report, a.err)
+		if a.err != nil {
+			first = cmp.Or(first, fmt.Errorf("read agent %s: %w", name, a.err))
 		}
 	}
 	return first

@@ -67,7 +67,7 @@ func (r *Reader) Poll(ctx context.Context) (Batch, error) {
 	if err := r.query.Filter.Validate(); err != nil {
 		return b, err
 	}
-	err := r.sources.Poll(func(s *source) error { return s.read(ctx, r.query) })
+	err := r.sources.Poll(ctx, instance.ParallelReads, func(s *source) error { return s.read(ctx, r.query) })
 	for name, s := range r.sources.All() {
 		if gap := s.gap(); gap != "" {
 			b.Incomplete = append(b.Incomplete, instance.Gap{Source: name, Message: gap})
@@ -84,7 +84,7 @@ func (r *Reader) Close() {
 	defer cancel()
 	q := r.query
 	q.Stop = true
-	_ = r.sources.Poll(func(s *source) error { // a tap that cannot be stopped expires
+	_ = r.sources.Poll(ctx, instance.ParallelReads, func(s *source) error { // a tap that cannot be stopped expires
 		if s.cursor == "" {
 			return nil
 		}

@@ -42,7 +42,7 @@ func (m *Monitor) Close() { m.SetSources(nil) }
 
 // Poll reads each source once. It returns an error only if there are sources and all of them fail.
 func (m *Monitor) Poll(ctx context.Context) error {
-	return m.sources.Poll(func(s *source) error {
+	return m.sources.Poll(ctx, instance.ParallelReads, func(s *source) error {
 		var reading inspect.Traffic
 		if reading, s.err = s.Read(ctx); s.err == nil {
 			s.add(&reading)
