@@ -43,7 +43,7 @@ func NewCommand(env Environment) *cobra.Command {
 	}
 	addSection(cmd, "Inspection", statusCommand(env), checkCommand(), getCommand(env), topCommand(env), tapCommand(env),
 		consoleCommand(env), bundleCommand(env))
-	addSection(cmd, "Configuration", analyzeCommand(), explainCommand(), traceCommand(), migrateCommand(), configCommand(env),
+	addSection(cmd, "Configuration", analyzeCommand(), explainCommand(), traceCommand(env), migrateCommand(), configCommand(env),
 		policyCommand())
 	addSection(cmd, "Administration", caCommand(env), identityCommand(), meshCommand(), discoveryCommand())
 	addSection(cmd, "Standalone", standaloneCommand(env), envoyCommand(env))

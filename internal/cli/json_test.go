@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/controller/propagation"
@@ -37,6 +38,7 @@ var update = flag.Bool("update", false, "update the golden files in testdata")
 func outputs() map[string]any {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	name := resource.Name{TypeURL: "type.googleapis.com/envoy.config.cluster.v3.Cluster", Name: "default/shop/80"}
+	origin := load.Source{Kind: load.FromCluster, Paths: []string{"a.yaml"}, Context: "production", ReleaseNamespace: "aether-system"}
 	return map[string]any{
 		"analyze": []analyze.Finding{{
 			Code: code.MeshUnknown, Severity: code.Error, Object: "MeshConfig/aether-system/default", Path: "spec.proxy.accessLogEnabled", File: "mesh.yaml", Line: 7, Message: "is not known",
@@ -116,7 +118,7 @@ func outputs() map[string]any {
 				Flow: inspect.Flow{Client: "shop/cart", Peer: "data/db", TCP: true}, Open: 3, OpenedPerSecond: 0.5, Security: []inspect.Security{inspect.MutualTLS},
 			}},
 		},
-		"trace": trace.Result{
+		"trace": traceOutput{origin, trace.Result{
 			Request:  trace.Summary{URL: "https://a.example/./x", Protocol: "HTTPS", Port: 443, ServerName: "a.example", Method: "GET", Host: "a.example", Path: "/x"},
 			Gateway:  "Gateway/edge/web",
 			Listener: &trace.Listener{Object: "Gateway/edge/web", Name: "https", Protocol: "HTTPS", Hostname: "*.example"},
@@ -137,7 +139,7 @@ func outputs() map[string]any {
 				Audit:      &trace.Ruling{Verdict: trace.Denied, Reason: trace.NoRule, Message: "m"},
 				Candidates: []trace.Candidate{{Object: "AccessPolicy/shop/b", Path: "spec.rules[1]", Reason: trace.NoMatch, Field: "caller", Message: "m", File: "a.yaml", Line: 9}},
 			}},
-		},
+		}},
 		"standalone-state": health.State{State: health.Degraded, Reason: health.Disconnected, Since: at, Version: "0b", Checks: []fleet.Check{}},
 		"status":           []inspect.StatusDocument{{Kind: "Gateway", Namespace: "default", Name: "web", Generation: 2, Status: json.RawMessage(`{"conditions":[]}`)}},
 	}

@@ -27,15 +27,26 @@ type tracing struct {
 	output  string
 }
 
-func traceCommand() *cobra.Command {
-	var t tracing
+// traceOutput is the JSON output of the trace command.
+type traceOutput struct {
+	Source load.Source `json:"source"`
+	trace.Result
+}
+
+func traceCommand(env Environment) *cobra.Command {
+	t := tracing{source: inputFlags{at: target{env: env}}}
 	cmd := &cobra.Command{
 		Use:   "trace URL [FILE|DIR|-...]",
 		Short: "Show where a request would go, and which rule allows or denies it",
 		Long: `Show the Gateway, listener, rule, filters, policies and backends that a request would get, and
 why the other listeners, routes and Ingresses would not. The command sends no request. It runs the
-controller's routing logic on the objects in the given files, or in a cluster if there are no
-files. Objects are loaded as in "aetherctl analyze".
+controller's routing logic on the objects in the given files, which are loaded as in
+"aetherctl analyze". The first line of the output names the source of the objects.
+
+Without files, the command reads the manifests of the standalone instance selected by --dir or
+--state-dir, or else of the one running on this machine. It reads a cluster if no instance is
+running, or if you pass --kubeconfig, --context, --release-namespace, --from, --default-access
+or --annotation-prefix.
 
 The URL's scheme (http, https, tls, tcp or udp) and port select the listeners. As with curl, a
 Host header replaces the URL's host, but not the TLS server name. For a gRPC call, use -X POST
@@ -76,6 +87,8 @@ includes a call that passes only because of audit mode.`,
 	s.StringVar(&t.from, "from", "", "caller in the mesh, as pod/NAMESPACE/NAME or serviceaccount/NAMESPACE/NAME (default: a client of a Gateway)")
 	s.StringVar(&t.failOn, "fail-on", "never", "verdict that causes exit status 1: denied, audited or never")
 	s.BoolVarP(&t.verbose, "verbose", "v", false, "list all candidates, not only the closest")
+	s.StringVar(&t.source.at.Dir, "dir", "", "without files: manifest directory of the running standalone instance to read")
+	s.StringVar(&t.source.at.StateDir, "state-dir", "", "without files: state directory of that instance, instead of --dir")
 	s.StringVar(&t.source.at.Kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
 	s.StringVar(&t.source.at.Context, "context", "", "without files: kubeconfig context to use (default: the current context)")
 	s.StringVar(&t.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
@@ -101,9 +114,7 @@ func (t *tracing) run(cmd *cobra.Command, files []string) error {
 			return fmt.Errorf("invalid --from %q: %w", t.from, err)
 		}
 	}
-	t.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
-	t.source.c.WithoutPods = true
-	in, err := t.source.read(cmd, files)
+	in, err := t.read(cmd, files)
 	if err != nil {
 		return err
 	}
@@ -111,21 +122,61 @@ func (t *tracing) run(cmd *cobra.Command, files []string) error {
 	if err != nil {
 		return err
 	}
+	if port := tracer.PortBeforeOffset(t.input.URL); port != 0 && t.input.Port == 0 {
+		t.input.Port = port
+		request, err = trace.NewRequest(t.input)
+		if err != nil {
+			return err
+		}
+	}
 	result, err := tracer.Trace(cmd.Context(), trace.Query{Request: request, Gateway: t.gateway, From: from})
+	if err != nil && in.Source.Kind == load.FromStandalone { // the user may have expected a cluster
+		err = fmt.Errorf("%s: %w", in.Source, err)
+	}
 	switch {
 	case errors.Is(err, trace.ErrAmbiguous):
 		return fmt.Errorf("%w; choose one with --gateway NAMESPACE/NAME", err)
 	case err != nil:
 		return err
 	case t.output == "json":
-		err = printJSON(cmd.OutOrStdout(), result)
+		err = printJSON(cmd.OutOrStdout(), traceOutput{in.Source, *result})
 	default:
-		err = printer.Trace(cmd.OutOrStdout(), result, t.verbose)
+		err = printer.Trace(cmd.OutOrStdout(), in.Source.String(), result, t.verbose)
 	}
 	if least, fails := failingVerdicts()[t.failOn]; err == nil && fails && result.Verdict.AtLeast(least) {
 		return checkError{fmt.Errorf("the verdict is %s, which fails --fail-on %s", result.Verdict, t.failOn)}
 	}
 	return err
+}
+
+// read loads the files, or else the objects of a standalone instance or a cluster.
+func (t *tracing) read(cmd *cobra.Command, files []string) (*load.Input, error) {
+	t.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
+	t.source.c.WithoutPods = true
+	at := &t.source.at
+	findsNoInstance := at.env.StateHome == "" && at.Dir == "" && at.StateDir == "" // a CI job may have no home directory
+	if len(files) > 0 || clusterOnlyFlag(cmd) != "" || findsNoInstance {
+		return t.source.read(cmd, files)
+	}
+	i, err := at.dial()
+	if err != nil {
+		return nil, err
+	}
+	defer i.Close()
+	if i.Cluster == nil && !i.Running() {
+		return nil, i.NotRunning()
+	}
+	return t.source.readInstance(cmd, i)
+}
+
+// clusterOnlyFlag returns the name of a given flag that has no meaning for a standalone instance, or "".
+func clusterOnlyFlag(cmd *cobra.Command) string {
+	for _, name := range []string{"kubeconfig", "context", "release-namespace", "from", "default-access", "annotation-prefix"} {
+		if cmd.Flags().Changed(name) {
+			return name
+		}
+	}
+	return ""
 }
 
 // failingVerdicts returns the least severe failing verdict for each value of --fail-on.
@@ -135,7 +186,12 @@ func failingVerdicts() map[string]trace.Verdict {
 
 func (t *tracing) check(cmd *cobra.Command, files []string) error {
 	changed := cmd.Flags().Changed
+	local := changed("dir") || changed("state-dir")
 	switch {
+	case local && len(files) > 0:
+		return errors.New("--dir and --state-dir select a standalone instance and cannot be combined with file arguments")
+	case local && clusterOnlyFlag(cmd) != "":
+		return fmt.Errorf("--dir and --state-dir select a standalone instance and cannot be combined with --%s", clusterOnlyFlag(cmd))
 	case len(files) > 0 && (changed("kubeconfig") || changed("context")):
 		return errors.New("--kubeconfig and --context select a cluster and cannot be combined with file arguments")
 	case len(files) == 0 && (changed("complete") || changed("standalone")):

@@ -102,6 +102,10 @@ func TestTraceRejectsBadInput(t *testing.T) {
 		"http://a/ --port 70000 " + shop:      "out of range",
 		"http://a/ --client-address x -":      "invalid --client-address",
 		"http://a/ --context prod " + shop:    "cannot be combined with file arguments",
+		"http://a/ --dir d " + shop:           "cannot be combined with file arguments",
+		"http://a/ --dir d --context prod":    "cannot be combined with --context",
+		"http://a/ --dir d --from sa/a/b":     "cannot be combined with --from",
+		"http://a/ --state-dir absent":        "no instance is running",
 		"http://a/ --standalone":              "apply only to files",
 		"http://a/ " + shop:                   "several Gateways could receive the request: default/internal, default/web; choose one with --gateway",
 		"http://a:81/ " + shop:                "no Gateway listens for HTTP on port 81; found default/internal (HTTP 80), default/web (HTTP 80, HTTPS 443)",
@@ -179,6 +183,17 @@ func TestTraceOnACluster(t *testing.T) {
 	for _, want := range []string{"its route is older", "has no endpoints", "these kinds cannot be listed: "} {
 		if !strings.Contains(out, want) {
 			t.Errorf("output lacks %q:\n%s", want, out)
+		}
+	}
+
+	for name, env := range map[string]Environment{"no instance": isolatedEnvironment(t), "no home directory": {}} {
+		t.Setenv("KUBECONFIG", apiServer(t, lists))
+		var text strings.Builder
+		cmd := NewCommand(env)
+		cmd.SetArgs([]string{"trace", "http://10.96.0.9/"})
+		cmd.SetOut(&text)
+		if err := cmd.ExecuteContext(t.Context()); err != nil || !strings.HasPrefix(text.String(), "Source    cluster ") {
+			t.Errorf("%s: got %v, want a trace in the kubeconfig's cluster:\n%s", name, err, &text)
 		}
 	}
 

@@ -22,10 +22,11 @@ import (
 	"aether.io/aether/internal/source/loader"
 )
 
-func fromCluster(ctx context.Context, i *instance.Instance, o Options) (*Input, error) {
+func readCluster(ctx context.Context, i *instance.Instance, o Options) (*Input, error) {
 	o.Live, o.ReleaseNamespace, o.Unlisted = true, i.Cluster.Namespace(), map[object.Kind]string{}
 	in := newInput(o)
 	in.cluster = i.Cluster
+	in.Source = Source{Kind: FromCluster, Context: i.Remote.Context, ReleaseNamespace: o.ReleaseNamespace}
 	if err := in.readKinds(ctx); err != nil {
 		return nil, err
 	}

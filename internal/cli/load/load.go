@@ -33,6 +33,7 @@ type Options struct {
 type Input struct {
 	Config    analyze.Config
 	Documents []analyze.Document
+	Source    Source
 	Warnings  []string // the settings that could not be read, and the values that are assumed for them
 
 	cluster       *remote.Installation // nil for files
@@ -53,6 +54,7 @@ func Files(ctx context.Context, names []string, stdin io.Reader, o Options) (*In
 	}
 	reader.Standalone = o.Standalone
 	in := newInput(o)
+	in.Source = Source{Kind: FromFiles, Paths: names}
 	in.Documents, err = reader.Read(ctx, names)
 	if err != nil {
 		return nil, err
@@ -67,9 +69,14 @@ func Files(ctx context.Context, names []string, stdin io.Reader, o Options) (*In
 // settings of that Aether. A kind that the user may not list is not an error: it appears in Config.Unlisted.
 func Instance(ctx context.Context, i *instance.Instance, o Options) (*Input, error) {
 	if i.Cluster != nil {
-		return fromCluster(ctx, i, o)
+		return readCluster(ctx, i, o)
 	}
 	o.Standalone, o.Complete, o.Assumed.Disabled = true, true, true
 	o.PortOffset, o.ReleaseNamespace = uint32(i.Settings.PortOffset), standalone.ReleaseNamespace
-	return Files(ctx, []string{cmp.Or(i.Settings.Dir, i.Manifests)}, strings.NewReader(""), o)
+	in, err := Files(ctx, []string{cmp.Or(i.Settings.Dir, i.Manifests)}, strings.NewReader(""), o)
+	if err != nil {
+		return nil, err
+	}
+	in.Source.Kind = FromStandalone
+	return in, nil
 }

@@ -12,8 +12,8 @@ import (
 // maxCandidates is the number of candidates that [Trace] lists by default.
 const maxCandidates = 6
 
-// Trace writes the path of a request. Unless all is set, it lists only the closest candidates.
-func Trace(w io.Writer, r *trace.Result, all bool) error {
+// Trace writes the path of a request through the objects of source. Unless all is set, it lists only the closest candidates.
+func Trace(w io.Writer, source string, r *trace.Result, all bool) error {
 	var b strings.Builder
 	row := func(label string, lines ...string) {
 		for _, line := range lines {
@@ -21,6 +21,7 @@ func Trace(w io.Writer, r *trace.Result, all bool) error {
 			label = ""
 		}
 	}
+	row("Source", source)
 	row("Request", strings.TrimSpace(r.Request.Method+" "+r.Request.URL))
 	if r.Gateway != "" {
 		row("Gateway", strings.TrimPrefix(r.Gateway, "Gateway/"))
