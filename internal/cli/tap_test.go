@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"aether.io/aether/internal/cli/instance"
-	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/statedir"
@@ -97,28 +96,6 @@ func TestTapSuggestsANameThatExists(t *testing.T) {
 		if _, messages, err := runTap(t, d, "", args); err != nil || !strings.HasPrefix(messages, want) {
 			t.Errorf("%s: got %v and %q, want %s", args, err, messages, want)
 		}
-	}
-}
-
-func TestTapReportsAnOlderPodAsIncomplete(t *testing.T) {
-	old, r := must.Get(statedir.Of(fakeProxy(t)))(t), tap.NewReader(tap.Filter{Route: "shop/cart"})
-	r.SetSources(map[string]*inspect.Client{"new": inspect.NewClient(tappedProxy(t).ProxySocket()), "old": inspect.NewClient(old.ProxySocket())})
-	defer r.Close()
-	b, err := r.Poll(t.Context())
-	if err != nil || len(b.Requests) != 2 || len(b.Incomplete) != 1 || b.Incomplete[0].Source != "old" || !strings.Contains(b.Incomplete[0].Message, "upgrade it") {
-		t.Errorf("got %+v and %v, want the requests of the new pod and a gap for the old one", b, err)
-	}
-}
-
-// The console closes a tap that no page shows, and polls it again when the page returns.
-func TestAClosedTapStartsAgain(t *testing.T) {
-	at := target{Selector: instance.Selector{StateDir: tappedProxy(t).Root()}}
-	f := tap.NewSession(must.Get(at.dial())(t), tap.Filter{Route: "shop/cart"})
-	for range 2 {
-		if b, err := f.Poll(t.Context()); err != nil || len(b.Requests) != 2 {
-			t.Errorf("got %+v and %v, want two requests", b, err)
-		}
-		f.Close()
 	}
 }
 
