@@ -17,6 +17,9 @@ const pageSize = 500
 // largePageTimeout limits a page of Secrets, ConfigMaps or CRDs, which can hold 500 MB.
 const largePageTimeout = 2 * time.Minute
 
+// acceptMetadata asks for a list of metadata. A server that cannot produce one sends whole objects.
+const acceptMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+
 // NotListedError means that the user may not list a kind, or that its CRD is not installed.
 type NotListedError struct {
 	Reason       string
@@ -36,6 +39,8 @@ type listRequest struct {
 	path, selector string
 	timeout        time.Duration                                  // per page
 	reduce         func(json.RawMessage) (json.RawMessage, error) // applied to each item on arrival; may be nil
+	metadataOnly   bool
+	unthrottled    bool // the caller limits the load itself
 }
 
 func (i *Installation) list(ctx context.Context, r listRequest) ([]json.RawMessage, error) {
@@ -73,6 +78,12 @@ func (i *Installation) listPage(ctx context.Context, r listRequest, token string
 	}
 	if r.selector != "" {
 		request = request.Param("fieldSelector", r.selector)
+	}
+	if r.metadataOnly {
+		request = request.SetHeader("Accept", acceptMetadata)
+	}
+	if r.unthrottled {
+		request = request.Throttle(nil)
 	}
 	body, err := request.Stream(ctx)
 	if err != nil {

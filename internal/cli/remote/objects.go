@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/source"
@@ -20,7 +18,8 @@ type Listing struct {
 }
 
 // ListKinds lists every kind that Aether reads, each at the best version that the cluster serves.
-// Secrets and ConfigMaps that nothing references have only a name and a namespace.
+// Secrets and ConfigMaps that nothing references have only a name and a namespace. The Installation
+// caches the others, so a caller that lists repeatedly should keep it, and must not modify the items.
 func (i *Installation) ListKinds(ctx context.Context) (map[object.Kind]Listing, error) {
 	out := map[object.Kind]Listing{}
 	referenced := map[object.Key]bool{}
@@ -87,25 +86,4 @@ func setAPIVersion(items []json.RawMessage, apiVersion string) (err error) {
 		}
 	}
 	return nil
-}
-
-// listCredentials lists Secrets or ConfigMaps, and discards the content of unreferenced ones on arrival.
-func (i *Installation) listCredentials(ctx context.Context, d object.Descriptor, referenced map[object.Key]bool) ([]json.RawMessage, error) {
-	if i.c.WithoutCredentials {
-		return nil, errWithoutCredentials
-	}
-	return i.list(ctx, listRequest{
-		path: source.ListPath(d, d.Resource.Version), selector: source.FieldSelector(d.Kind).String(), timeout: largePageTimeout,
-		reduce: func(item json.RawMessage) (json.RawMessage, error) {
-			var o metav1.PartialObjectMetadata
-			if err := json.Unmarshal(item, &o); err != nil {
-				return nil, err
-			}
-			if referenced[object.Key{Kind: d.Kind, Namespace: o.Namespace, Name: o.Name}] {
-				return item, nil
-			}
-			o.ObjectMeta = metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name}
-			return json.Marshal(o)
-		},
-	})
 }

@@ -20,6 +20,7 @@ func TestListKindsReadsOlderVersionsAndOnlyReferencedContent(t *testing.T) {
 	lists := map[string]string{
 		"/apis/" + group + "v1beta1/referencegrants":     `{"apiVersion":"` + group + `v1beta1"}`,
 		"/apis/" + group + "v1alpha3/backendtlspolicies": `{"apiVersion":"` + group + "v1alpha3" + policy,
+		"/api/v1/namespaces/a/configmaps":                used,
 		"/api/v1/configmaps":                             used + `,{"metadata":{"name":"other","namespace":"a","annotations":{"b":"c"}},"data":{"ca.crt":"x"}}`,
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

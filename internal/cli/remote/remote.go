@@ -57,6 +57,8 @@ type Installation struct {
 	core   coreclient.CoreV1Interface
 	leases coordinationclient.LeaseInterface
 	lists  rest.Interface // has no timeout; each request sets its own
+
+	credentials credentialCache
 }
 
 // New returns an Installation. It does not contact the API server.
