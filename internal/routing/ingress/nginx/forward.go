@@ -154,6 +154,9 @@ func (x *run) requestHeaders(s state, r *expansion.Rule) {
 	if !x.site.Portable {
 		x.defaultHeaders(s, &c)
 	}
+	if x.site.Offloaded {
+		c.set(forwardedProto, constant("https"))
+	}
 	var list []header
 	for _, b := range x.contexts(s) {
 		list = append(list, b.input...)
@@ -194,9 +197,6 @@ func (x *run) defaultHeaders(s state, c *changes) {
 	c.Computed = append(c.Computed, route.ComputedHeader{Name: "x-request-id", Value: fromHeader(hcm.OriginalRequestID).parts()})
 	if x.site.Forwarded {
 		c.set("x-forwarded-for", client)
-	}
-	if x.site.Offloaded {
-		c.set(forwardedProto, constant("https"))
 	}
 	if x.server.clients != nil {
 		c.remove(hcm.ClientsHeader)
