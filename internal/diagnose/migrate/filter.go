@@ -74,6 +74,7 @@ func (r *rule) requestHeaders() route.HeaderChange {
 			r.site.ingress.note(Warning, annotations, "a filter can set only fixed values, so backends do not get the request header %s as before", h.Name)
 		}
 	}
+	r.removeDialectHeaders(&c)
 	return c
 }
 

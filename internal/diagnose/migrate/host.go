@@ -74,8 +74,9 @@ func restricts(r *expansion.Rule) bool {
 // virtualHost holds the rules of all routes and Ingresses for one host on one listener, in their order.
 type virtualHost struct {
 	*languages
-	name  string
-	rules []*rule
+	name     string
+	rules    []*rule
+	hasClass bool // the input or the result has an IngressClass with the dialect IngressNginx
 }
 
 // virtualHost collects the rules of the sites, and those of the routes and Ingresses that stay.
@@ -134,6 +135,7 @@ func staying(e table.Entry, later []table.Entry) *rule {
 // convert gives each rule its matches, and adds it to its site.
 func (v *virtualHost) convert() {
 	v.each(v.readPseudoHeaders)
+	v.each(v.readOriginalHeaders)
 	v.each(v.prune)
 	v.each(v.resolveExceptions)
 	v.each(v.resolveMissingHeaders)

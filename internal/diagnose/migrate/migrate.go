@@ -127,7 +127,9 @@ func (m *migration) run(class *class, documents []analyze.Document) (Result, err
 		hosts[s.VirtualHost] = append(hosts[s.VirtualHost], s)
 	}
 	for _, at := range key.Sorted(hosts, key.Host.Compare) {
-		m.virtualHost(at, hosts[at]).convert()
+		v := m.virtualHost(at, hosts[at])
+		v.hasClass = class.existing != nil || class.settings != nil
+		v.convert()
 	}
 	var sections Result
 	for _, in := range m.sources {
@@ -228,6 +230,8 @@ func (m *migration) addSource(in *source) {
 		gw := in.sites[0].VirtualHost.Table.Gateway
 		m.gateways[gw] = cmp.Or(m.gateways[gw], &needs{})
 		in.needs = m.gateways[gw]
+		gateway, _ := m.view.Gateway(gw) // it exists, because it serves the site
+		in.http = gateway.HTTP
 	}
 	for _, c := range m.view.Status(in.key()).Causes {
 		severity := Warning
@@ -250,8 +254,11 @@ func (m *migration) general() (s Section) {
 	if len(m.sources) == 0 {
 		return s
 	}
+	for _, in := range m.sources {
+		s.noteDialectHeaders(in)
+	}
 	for _, text := range []string{
-		"backends no longer get X-Real-IP, X-Scheme and X-Forwarded-Scheme, and a client can send these and Proxy itself; X-Forwarded-For and X-Request-ID follow the Gateway's settings",
+		"X-Forwarded-For and X-Request-ID follow the Gateway's settings",
 		"paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access",
 		"the redirect to HTTPS keeps a trailing slash",
 		"a rate limit answers 429 instead of 503, and counts separately for each HTTPRoute",

@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/ingress/expansion"
@@ -31,6 +33,8 @@ type source struct {
 	sites   []*site
 	guarded map[[2]string]bool // by host and rule name: see [rule]
 	closed  bool               // all rules must answer 503
+	nginx   bool               // its class has the dialect IngressNginx
+	http    hcm.Config         // the settings of its Gateway
 
 	listeners []*listener
 	sets      []*gatewayv1.ListenerSet
@@ -57,6 +61,7 @@ type grant struct {
 func newSource(o *networkingv1.Ingress, x route.Expansion) *source {
 	in := &source{name: key.Name{Namespace: o.Namespace, Name: o.Name}, object: o, guarded: map[[2]string]bool{}}
 	in.Subject = in.key().String()
+	in.nginx = x.Class.Spec.Dialect == configv1.IngressDialectNginx
 	for _, s := range x.Sites {
 		in.sites = append(in.sites, &site{ExpandedSite: s, ingress: in})
 		for i := range s.Rules {

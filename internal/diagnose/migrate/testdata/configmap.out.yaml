@@ -1,4 +1,7 @@
-# info: backends no longer get X-Real-IP, X-Scheme and X-Forwarded-Scheme, and a client can send these and Proxy itself; X-Forwarded-For and X-Request-ID follow the Gateway's settings
+# warning: backends no longer get X-Scheme, X-Forwarded-Scheme, X-Original-Forwarded-For, X-Original-Forwarded-Host and X-Original-Request-ID; the routes remove these and Proxy, so that no client can supply them; read the scheme from X-Forwarded-Proto
+# warning: backends no longer get X-Real-IP; the routes remove it, so that no client can supply it; read the client address from X-Forwarded-For
+# warning: behind the trusted proxies of Gateway aether-system/aether-ingress, X-Forwarded-For is the whole list instead of the client address; a client can supply its first entries, so backends must count from its end
+# info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
 # info: the redirect to HTTPS keeps a trailing slash
 # info: a rate limit answers 429 instead of 503, and counts separately for each HTTPRoute
@@ -237,6 +240,16 @@ spec:
     - name: status
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         remove:
         - x-powered-by
@@ -288,6 +301,16 @@ spec:
     - name: status
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         remove:
         - x-powered-by
@@ -422,6 +445,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         remove:
         - x-powered-by
@@ -472,6 +505,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         remove:
         - x-powered-by

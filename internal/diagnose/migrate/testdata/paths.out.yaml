@@ -1,4 +1,6 @@
-# info: backends no longer get X-Real-IP, X-Scheme and X-Forwarded-Scheme, and a client can send these and Proxy itself; X-Forwarded-For and X-Request-ID follow the Gateway's settings
+# warning: backends no longer get X-Scheme, X-Forwarded-Scheme, X-Original-Forwarded-For, X-Original-Forwarded-Host and X-Original-Request-ID; the routes remove these and Proxy, so that no client can supply them; read the scheme from X-Forwarded-Proto
+# warning: backends no longer get X-Real-IP; the routes remove it, so that no client can supply it; read the client address from X-Forwarded-For
+# info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
 # info: the redirect to HTTPS keeps a trailing slash
 # info: a rate limit answers 429 instead of 503, and counts separately for each HTTPRoute
@@ -79,6 +81,14 @@ spec:
       port: 80
     filters:
     - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
         set:
         - name: host
           value: blog.internal:8080
@@ -144,6 +154,14 @@ spec:
       port: 80
     filters:
     - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
         set:
         - name: host
           value: blog.internal:8080
@@ -348,6 +366,16 @@ spec:
     - name: health
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -379,6 +407,16 @@ spec:
     - name: docs
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -393,6 +431,16 @@ spec:
     - name: space
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -407,6 +455,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security

@@ -1,4 +1,6 @@
-# info: backends no longer get X-Real-IP, X-Scheme and X-Forwarded-Scheme, and a client can send these and Proxy itself; X-Forwarded-For and X-Request-ID follow the Gateway's settings
+# warning: backends no longer get X-Scheme, X-Forwarded-Scheme, X-Original-Forwarded-For, X-Original-Forwarded-Host and X-Original-Request-ID; the routes remove these and Proxy, so that no client can supply them; read the scheme from X-Forwarded-Proto
+# warning: backends no longer get X-Real-IP; the routes remove it, so that no client can supply it; read the client address from X-Forwarded-For
+# info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
 # info: the redirect to HTTPS keeps a trailing slash
 # info: a rate limit answers 429 instead of 503, and counts separately for each HTTPRoute
@@ -162,6 +164,17 @@ spec:
   - backendRefs:
     - name: solver
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: PathPrefix
@@ -196,6 +209,16 @@ spec:
     - name: solver
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -210,6 +233,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -385,6 +418,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: access-control-allow-origin
@@ -510,6 +553,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -717,6 +770,16 @@ spec:
     - name: app
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: x-frame-options
@@ -731,6 +794,16 @@ spec:
     - name: static
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: x-frame-options
@@ -761,6 +834,16 @@ spec:
     - name: static
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: x-frame-options
@@ -786,6 +869,16 @@ spec:
     - name: app
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: x-frame-options
@@ -811,6 +904,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: x-frame-options
@@ -846,6 +949,16 @@ spec:
     - name: app
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -862,6 +975,16 @@ spec:
     - name: static
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -896,6 +1019,16 @@ spec:
     - name: static
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -925,6 +1058,16 @@ spec:
     - name: app
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -954,6 +1097,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -1059,6 +1212,17 @@ spec:
   - backendRefs:
     - name: web
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - headers:
       - name: x-token
@@ -1108,6 +1272,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security

@@ -1,4 +1,6 @@
-# info: backends no longer get X-Real-IP, X-Scheme and X-Forwarded-Scheme, and a client can send these and Proxy itself; X-Forwarded-For and X-Request-ID follow the Gateway's settings
+# warning: backends no longer get X-Scheme, X-Forwarded-Scheme, X-Original-Forwarded-For, X-Original-Forwarded-Host and X-Original-Request-ID; the routes remove these and Proxy, so that no client can supply them; read the scheme from X-Forwarded-Proto
+# warning: backends no longer get X-Real-IP; the routes remove it, so that no client can supply it; read the client address from X-Forwarded-For
+# info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
 # info: the redirect to HTTPS keeps a trailing slash
 # info: a rate limit answers 429 instead of 503, and counts separately for each HTTPRoute
@@ -102,6 +104,17 @@ spec:
   - backendRefs:
     - name: beta
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: RegularExpression
@@ -110,6 +123,17 @@ spec:
   - backendRefs:
     - name: v1
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: RegularExpression
@@ -140,6 +164,16 @@ spec:
     - name: beta
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -154,6 +188,16 @@ spec:
     - name: v1
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -246,6 +290,17 @@ spec:
   - backendRefs:
     - name: v2
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: RegularExpression
@@ -259,6 +314,17 @@ spec:
   - backendRefs:
     - name: spa
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: RegularExpression
@@ -284,6 +350,16 @@ spec:
     - name: v2
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -309,6 +385,16 @@ spec:
     - name: spa
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -464,6 +550,17 @@ spec:
   - backendRefs:
     - name: app
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: PathPrefix
@@ -472,6 +569,17 @@ spec:
   - backendRefs:
     - name: web
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: PathPrefix
@@ -497,6 +605,16 @@ spec:
     - name: app
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -511,6 +629,16 @@ spec:
     - name: web
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -635,6 +763,17 @@ spec:
   - backendRefs:
     - name: app
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: RegularExpression
@@ -643,6 +782,17 @@ spec:
   - backendRefs:
     - name: any
       port: 80
+    filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     matches:
     - path:
         type: RegularExpression
@@ -673,6 +823,16 @@ spec:
     - name: app
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security
@@ -687,6 +847,16 @@ spec:
     - name: any
       port: 80
     filters:
+    - requestHeaderModifier:
+        remove:
+        - x-real-ip
+        - proxy
+        - x-scheme
+        - x-forwarded-scheme
+        - x-original-forwarded-for
+        - x-original-forwarded-host
+        - x-original-request-id
+      type: RequestHeaderModifier
     - responseHeaderModifier:
         set:
         - name: strict-transport-security

@@ -1,4 +1,4 @@
-# info: backends no longer get X-Real-IP, X-Scheme and X-Forwarded-Scheme, and a client can send these and Proxy itself; X-Forwarded-For and X-Request-ID follow the Gateway's settings
+# info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
 # info: the redirect to HTTPS keeps a trailing slash
 # info: a rate limit answers 429 instead of 503, and counts separately for each HTTPRoute
