@@ -38,6 +38,29 @@ properties:
 	}
 }
 
+func TestFieldRowsMarkRequiredFields(t *testing.T) {
+	var s schema
+	if err := yaml.Unmarshal([]byte(`
+required: [name, affinity]
+properties:
+  affinity: {type: object}
+  name: {type: string}
+  rules: {type: array, items: {type: object, required: [port], properties: {name: {type: string}, port: {type: integer}}}}
+`), &s); err != nil {
+		t.Fatal(err)
+	}
+	var b strings.Builder
+	rows(&b, "", s)
+	want := "| `affinity` | Affinity of a Pod; **required** |  |\n" +
+		"| `name` | string; **required** |  |\n" +
+		"| `rules` | list of object |  |\n" +
+		"| `rules[].name` | string |  |\n" +
+		"| `rules[].port` | integer; **required** |  |\n"
+	if got := b.String(); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
 func TestSubcommandsAreParsedFromHelp(t *testing.T) {
 	text := "Usage:\n  x [command]\n\nAvailable Commands:\n  completion  Generate\n  get         Show\n  help        Help\n  status      Tell\n\nFlags:\n  -h\n"
 	if got := subcommands(text); !slices.Equal(got, []string{"get", "status"}) {
