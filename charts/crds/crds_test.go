@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -38,6 +39,9 @@ func TestCRDsAreValid(t *testing.T) {
 		}
 		if external.Annotations["helm.sh/resource-policy"] != "keep" {
 			t.Errorf("%s: uninstalling the chart would delete every object", name)
+		}
+		if !slices.Contains(external.Spec.Names.Categories, "aether") {
+			t.Errorf("%s: \"kubectl get aether\" would omit the kind", name)
 		}
 		if strings.Contains(string(data), "{{") {
 			t.Errorf("%s contains {{, which Helm would parse as a template action", name)

@@ -8,7 +8,7 @@ import (
 // and accepts only the calls that one of its policies allows and none denies.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:path=accesspolicies,scope=Namespaced
+// +kubebuilder:resource:path=accesspolicies,scope=Namespaced,categories=aether
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].status`

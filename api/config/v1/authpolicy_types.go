@@ -9,7 +9,7 @@ import (
 // policy cannot be enforced, its targets respond with 500.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:path=authpolicies,scope=Namespaced
+// +kubebuilder:resource:path=authpolicies,scope=Namespaced,categories=aether
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:metadata:labels="gateway.networking.k8s.io/policy=Inherited"

@@ -8,7 +8,7 @@ import (
 // enforced policy selects reaches only the destinations that one of its policies allows.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:path=egresspolicies,scope=Namespaced
+// +kubebuilder:resource:path=egresspolicies,scope=Namespaced,categories=aether
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].status`

@@ -11,7 +11,7 @@ import (
 // applies defaults after the merge, so the API server leaves unset fields unset.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:path=gatewayparameters,scope=Namespaced,singular=gatewayparameters
+// +kubebuilder:resource:path=gatewayparameters,scope=Namespaced,singular=gatewayparameters,categories=aether
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:printcolumn:name="Mode",type=string,JSONPath=`.spec.mode`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`

@@ -12,7 +12,7 @@ const IngressControllerName = "config.aether.io/ingress-controller"
 // IngressClass.spec.parameters.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:path=ingressparameters,scope=Namespaced,singular=ingressparameters
+// +kubebuilder:resource:path=ingressparameters,scope=Namespaced,singular=ingressparameters,categories=aether
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:printcolumn:name="Gateway",type=string,JSONPath=`.spec.gatewayRef.name`
 // +kubebuilder:printcolumn:name="Dialect",type=string,JSONPath=`.spec.dialect`

@@ -10,7 +10,7 @@ import (
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:object:generate=false
-// +kubebuilder:resource:path=meshconfigs,scope=Namespaced,shortName=mc
+// +kubebuilder:resource:path=meshconfigs,scope=Namespaced,shortName=mc,categories=aether
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:validation:XValidation:rule="self.metadata.name == 'default'",message="a MeshConfig must be named default"

@@ -11,6 +11,8 @@ metadata:
 spec:
   group: config.aether.io
   names:
+    categories:
+    - aether
     kind: AuthPolicy
     listKind: AuthPolicyList
     plural: authpolicies

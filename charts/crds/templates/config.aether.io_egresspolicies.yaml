@@ -9,6 +9,8 @@ metadata:
 spec:
   group: config.aether.io
   names:
+    categories:
+    - aether
     kind: EgressPolicy
     listKind: EgressPolicyList
     plural: egresspolicies

@@ -9,6 +9,8 @@ metadata:
 spec:
   group: config.aether.io
   names:
+    categories:
+    - aether
     kind: MeshConfig
     listKind: MeshConfigList
     plural: meshconfigs

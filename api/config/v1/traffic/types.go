@@ -9,7 +9,7 @@ import (
 // requests on Gateways. By default, each rule uses only the most specific policy that targets it.
 //
 // +kubebuilder:object:root=true
-// +kubebuilder:resource:path=trafficpolicies,scope=Namespaced
+// +kubebuilder:resource:path=trafficpolicies,scope=Namespaced,categories=aether
 // +kubebuilder:subresource:status
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:metadata:labels="gateway.networking.k8s.io/policy=Inherited"
