@@ -37,6 +37,11 @@ func files(t *testing.T) (f *Files, dir string) {
 	return f, dir
 }
 
+func (r *rig) hasCertificate() error {
+	_, err := r.chooser.choose()
+	return err
+}
+
 // serves waits until the server presents the given certificate.
 func (r *rig) serves(want *tls.Certificate) {
 	r.Helper()
@@ -52,14 +57,14 @@ func (r *rig) serves(want *tls.Certificate) {
 func TestFilesAreReloaded(t *testing.T) {
 	f, dir := files(t)
 	r := start(t, Config{System: on, Certificates: f})
-	if err := r.CheckCertificate(); err == nil || !strings.Contains(err.Error(), "no such file") {
+	if err := r.hasCertificate(); err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("without files: %v", err)
 	}
 	wait.For(r, "the server listens", r.CheckListening) // listens even without a certificate
 	a := newAuthority(t)
 	one, two := a.issue(time.Now().Add(time.Hour)), a.issue(time.Now().Add(2*time.Hour))
 	write(t, dir, one)
-	wait.For(r, "the certificate is loaded", r.CheckCertificate)
+	wait.For(r, "the certificate is loaded", r.hasCertificate)
 	r.serves(one)
 	if got := r.notAfter(); got != float64(one.Leaf.NotAfter.Unix()) {
 		t.Errorf("unexpected expiry metric %v", got)

@@ -172,12 +172,6 @@ func (s *Server) CheckListening() error {
 	return errors.New("not listening yet")
 }
 
-// CheckCertificate returns an error if there is no valid certificate to serve.
-func (s *Server) CheckCertificate() error {
-	_, err := s.chooser.choose()
-	return err
-}
-
 // notAfter returns the serving certificate's expiry as a Unix timestamp, or 0 if there is none.
 func (s *Server) notAfter() float64 {
 	cert, err := s.chooser.choose()

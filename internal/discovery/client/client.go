@@ -11,7 +11,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"net/http"
 	"sync"
 	"time"
 
@@ -96,7 +95,7 @@ type Config struct {
 	Registerer prometheus.Registerer
 }
 
-// Client maintains the stream to the controller. State and ReadyHandler are safe for concurrent use.
+// Client maintains the stream to the controller. State is safe for concurrent use.
 type Client struct {
 	cfg      Config
 	endpoint dial.Endpoint
@@ -189,9 +188,6 @@ func (c *Client) State() health.State {
 	defer c.mu.Unlock()
 	return c.state
 }
-
-// ReadyHandler returns the handler for /readyz.
-func (c *Client) ReadyHandler() http.Handler { return health.Handler(c.State) }
 
 func (c *Client) setState(s health.State) {
 	c.mu.Lock()

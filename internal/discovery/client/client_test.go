@@ -30,7 +30,7 @@ func unavailable() error { return status.Error(codes.Unavailable, "going away") 
 func readyz(t *testing.T, c *client.Client) (int, health.State) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	c.ReadyHandler().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/readyz", nil))
+	health.Handler(c.State).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/readyz", nil))
 	var s health.State
 	if err := json.Unmarshal(w.Body.Bytes(), &s); err != nil {
 		t.Fatalf("%s: %v", w.Body, err)

@@ -88,9 +88,6 @@ func New(c Config) (*Election, error) {
 	return e, nil
 }
 
-// Leading reports whether this replica is the leader.
-func (e *Election) Leading() bool { return e.leading.Load() }
-
 // Run takes part in the election until ctx is done. Once Config.Lead has returned, it releases the
 // Lease, so that another replica need not wait for it to expire.
 func (e *Election) Run(ctx context.Context) error {

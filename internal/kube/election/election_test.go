@@ -9,15 +9,25 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"aether.io/aether/internal/kube/election"
+	"aether.io/aether/test/framework/must"
 )
 
 // replica is one candidate.
 type replica struct {
 	*election.Election
-	name string
-	stop context.CancelFunc
-	done chan error
+	name    string
+	stop    context.CancelFunc
+	done    chan error
+	metrics *prometheus.Registry
+}
+
+// leaderGauge returns the value of aether_leader, the only metric.
+func (r *replica) leaderGauge(t *testing.T) float64 {
+	t.Helper()
+	return must.Get(r.metrics.Gather())(t)[0].GetMetric()[0].GetGauge().GetValue()
 }
 
 // fixture runs candidates against one lease and records which of them lead.
@@ -48,12 +58,16 @@ func withFixture(t *testing.T, test func(*testing.T, *fixture)) {
 
 func (h *fixture) start(name string) *replica {
 	h.t.Helper()
-	e, err := election.New(election.Config{Lock: &fakeLock{lease: h.lease, identity: name}, Lead: func(ctx context.Context) error { return h.lead(ctx, name) }, OnLeaseAccess: h.onAccess})
+	metrics := prometheus.NewRegistry()
+	e, err := election.New(election.Config{
+		Lock: &fakeLock{lease: h.lease, identity: name}, OnLeaseAccess: h.onAccess, Registerer: metrics,
+		Lead: func(ctx context.Context) error { return h.lead(ctx, name) },
+	})
 	if err != nil {
 		h.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	r := &replica{Election: e, name: name, stop: cancel, done: make(chan error, 1)}
+	r := &replica{Election: e, name: name, stop: cancel, done: make(chan error, 1), metrics: metrics}
 	go func() { r.done <- e.Run(ctx) }()
 	synctest.Wait()
 	return r
@@ -109,7 +123,7 @@ func (h *fixture) end(r *replica) {
 }
 
 func TestLeaderReleasesLeaseAfterItsWorkStops(t *testing.T) {
-	withFixture(t, func(_ *testing.T, h *fixture) {
+	withFixture(t, func(t *testing.T, h *fixture) {
 		a, b := h.start("a"), h.start("b")
 		h.want("a")
 		advance(time.Hour)
@@ -122,8 +136,8 @@ func TestLeaderReleasesLeaseAfterItsWorkStops(t *testing.T) {
 		}
 		advance(5 * time.Second) // long enough for b's next attempt, but not for the lease to expire
 		h.want("b")
-		if !b.Leading() || a.Leading() {
-			t.Error("Leading must be true for b only")
+		if b.leaderGauge(t) != 1 || a.leaderGauge(t) != 0 {
+			t.Error("aether_leader must be 1 for b only")
 		}
 		h.linger = 0
 		h.end(b)

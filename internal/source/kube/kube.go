@@ -203,9 +203,6 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 	}
 }
 
-// Freshness returns the time since the API server's last response for each watched kind.
-func (s *Source) Freshness() map[object.Kind]time.Duration { return s.batcher.freshness() }
-
 // reportStalled reports watches that have been silent for longer than Config.Stale.
 func (s *Source) reportStalled() {
 	for k, age := range s.batcher.freshness() {
