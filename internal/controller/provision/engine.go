@@ -141,7 +141,7 @@ func (e *Engine) Update(changes []object.Change, wanted map[key.Name]*infra.Spec
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, c := range changes {
-		at := key.Name{Namespace: c.Key.Namespace, Name: c.Key.Name}
+		at := key.NameOf(c.Key)
 		switch c.Key.Kind {
 		case object.Service:
 			e.observeService(at, c.Object)

@@ -50,11 +50,11 @@ func (a *analysis) readIngresses() {
 		graph.Read(read)
 	}
 	inspect(func(c *incremental.Node) {
-		a.assumeIngressClass(func(k object.Key) bool { return ingresses.Class(c, nameOf(k)) != nil })
+		a.assumeIngressClass(func(k object.Key) bool { return ingresses.Class(c, key.NameOf(k)) != nil })
 	}, object.Ingress, object.IngressClass, object.IngressParameters)
 	inspect(func(c *incremental.Node) {
 		for _, k := range keys {
-			if class := ingresses.Class(c, nameOf(k)); class != nil && class.Invalid == "" {
+			if class := ingresses.Class(c, key.NameOf(k)); class != nil && class.Invalid == "" {
 				o, w := a.objects[k].(*networkingv1.Ingress), &ingressWalk{a: a, from: k}
 				w.spec(&o.Spec)
 				w.expand(ingresses.Expander(c, o, w.env()))
@@ -63,8 +63,6 @@ func (a *analysis) readIngresses() {
 		}
 	}, object.IngressClass, object.IngressParameters)
 }
-
-func nameOf(k object.Key) key.Name { return key.Name{Namespace: k.Namespace, Name: k.Name} }
 
 // ingressWalk collects the references of an Ingress. Only its dialect knows those in annotations, so the walk expands
 // the Ingress and records the objects that the dialect asks for.
@@ -157,7 +155,7 @@ func (w *ingressWalk) expand(e expansion.Expander) {
 			if rule.Auth != nil && rule.Auth.External != nil && rule.Auth.External.BackendRef.Name == "" {
 				w.a.mayUseExternalNames = true
 			}
-			if rule.Auth == nil || rule.Auth.Basic == nil || rule.Owner != nameOf(w.from) {
+			if rule.Auth == nil || rule.Auth.Basic == nil || rule.Owner != key.NameOf(w.from) {
 				continue
 			}
 			use := passwordFile

@@ -130,7 +130,7 @@ func (a *analysis) lintGrant(k object.Key, o *gatewayv1.ReferenceGrant) {
 		}
 	}
 	for _, r := range a.refs {
-		if (r.needsGrant() || r.Open && a.c.Mesh == MeshUnknown) && r.To.Namespace == k.Namespace && store.GrantAllows(o, r.From.Kind, r.From.Namespace, r.To.Kind, key.Name{Namespace: r.To.Namespace, Name: r.To.Name}) {
+		if (r.needsGrant() || r.Open && a.c.Mesh == MeshUnknown) && r.To.Namespace == k.Namespace && store.GrantAllows(o, r.From.Kind, r.From.Namespace, r.To.Kind, key.NameOf(r.To)) {
 			return
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/route"
 )
 
@@ -161,7 +162,7 @@ func (a *analysis) matches() map[string]match {
 	}
 	a.graph.Inspect(func(v routing.View) {
 		for _, k := range a.keysOf(object.Ingress) {
-			expanded, _ := v.Ingress(nameOf(k))
+			expanded, _ := v.Ingress(key.NameOf(k))
 			for _, site := range expanded.Sites {
 				a.addIngressMatches(out, k, site)
 			}
@@ -181,6 +182,6 @@ func (a *analysis) addIngressMatches(to map[string]match, k object.Key, site rou
 		if site.Name != hostname.Any {
 			m.Hostnames = []string{site.Name}
 		}
-		to[ingress.NamePrefix+nameOf(k).String()+"/"+r.Name] = m // the last rule of a path is its own; an earlier one may only redirect to it
+		to[ingress.NamePrefix+key.NameOf(k).String()+"/"+r.Name] = m // the last rule of a path is its own; an earlier one may only redirect to it
 	}
 }

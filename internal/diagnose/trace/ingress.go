@@ -36,8 +36,6 @@ func fieldOf(e *table.Entry) string {
 	return matchPath(e.Rule, e.Index)
 }
 
-func nameOf(k object.Key) key.Name { return key.Name{Namespace: k.Namespace, Name: k.Name} }
-
 // ingressPath is a path in the spec of an Ingress.
 type ingressPath struct {
 	*networkingv1.HTTPIngressPath
@@ -253,7 +251,7 @@ func (a *attempt) inlinePolicy(rule selectedRule, p route.AppliedPolicy) Policy 
 // expandedRules returns the variants of an entry's rule on the listener. Those with the same kind of action come first.
 func (a *attempt) expandedRules(e *table.Entry) []expansion.Rule {
 	var alike, others []expansion.Rule
-	expanded, _ := a.view.Ingress(nameOf(e.Origin))
+	expanded, _ := a.view.Ingress(key.NameOf(e.Origin))
 	for _, site := range expanded.Sites {
 		for _, r := range site.Rules {
 			switch {

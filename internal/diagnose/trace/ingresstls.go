@@ -20,7 +20,7 @@ func (a *attempt) tracePassthrough(forward translate.Forward) {
 	k := forward.Route
 	a.stage, a.used = routed, append(a.used, k)
 	a.Rule = &Rule{Route: k.String(), Path: expansion.FieldOf(expansion.ServerRule), Hostname: a.request.serverName}
-	expanded, _ := a.view.Ingress(nameOf(k))
+	expanded, _ := a.view.Ingress(key.NameOf(k))
 	for _, site := range expanded.Sites {
 		if site.VirtualHost == (key.Host{Table: a.listener.Table, Host: a.request.serverName}) && site.TLS.Passthrough.Field != "" {
 			a.Rule.Path = site.TLS.Passthrough.Field

@@ -50,7 +50,7 @@ func (a *attempt) addUnattachedIngress(k object.Key) {
 
 // unboundIngress explains why an Ingress is not attached to the Gateway.
 func (a *attempt) unboundIngress(k object.Key, o *networkingv1.Ingress) (Reason, string) {
-	switch expanded, served := a.view.Ingress(nameOf(k)); {
+	switch expanded, served := a.view.Ingress(key.NameOf(k)); {
 	case !served && ingress.ClassName(o) == "":
 		return NotAttached, "it names no class, and no IngressClass of Aether serves such Ingresses"
 	case !served:

@@ -54,7 +54,7 @@ func DescribeRoute(in *analyze.Translation, k object.Key) (info RouteInfo) {
 		t.view, info.Requirements = v, v.Status(k).Requirements
 		for _, gw := range t.keys {
 			if gw.Kind == object.Gateway {
-				t.describeOnGateway(&info, k, nameOf(gw))
+				t.describeOnGateway(&info, k, key.NameOf(gw))
 			}
 		}
 		t.describeOnServices(&info, k)

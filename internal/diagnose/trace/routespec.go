@@ -96,7 +96,7 @@ func (t *tracer) virtualHosts() map[key.Host]bool {
 			continue
 		}
 		for _, gw := range gateways {
-			for _, b := range t.view.Bindings(k, nameOf(gw)) {
+			for _, b := range t.view.Bindings(k, key.NameOf(gw)) {
 				for _, h := range b.Hosts {
 					hosts[h] = true
 				}

@@ -142,7 +142,7 @@ func (t *tracer) gateways(name string) ([]translate.GatewayView, error) {
 		if k.Kind != object.Gateway {
 			continue
 		}
-		gw, managed := t.view.Gateway(key.Name{Namespace: k.Namespace, Name: k.Name})
+		gw, managed := t.view.Gateway(key.NameOf(k))
 		if !managed {
 			continue
 		}

@@ -16,6 +16,9 @@ import (
 // Name is the namespace and name of an object whose kind is known from context.
 type Name struct{ Namespace, Name string }
 
+// NameOf returns the name in an object's key. It is the inverse of [Name.Object].
+func NameOf(k object.Key) Name { return Name{Namespace: k.Namespace, Name: k.Name} }
+
 // Resolve resolves a reference with an optional namespace, which defaults to own.
 func Resolve[N, M ~string](own string, other *N, named M) Name {
 	if other != nil && *other != "" {

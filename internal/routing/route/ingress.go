@@ -46,7 +46,7 @@ func (h HostTLS) footprint() int64 {
 
 // attach expands an Ingress, and requests its quota.
 func (p ingressParents) attach(c *incremental.Node, k object.Key, o *networkingv1.Ingress) route {
-	class := p.config.Ingresses.Class(c, key.Name{Namespace: k.Namespace, Name: k.Name})
+	class := p.config.Ingresses.Class(c, key.NameOf(k))
 	if class == nil {
 		return route{}
 	}

@@ -102,7 +102,7 @@ func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
 // match converts a rule. An invalid rule keeps its precedence and answers 503. If its conditions are invalid, it
 // takes the requests that they could have selected.
 func (x *ingressCompiler) match(rule *expansion.Rule, index int, set *httprule.Set, b *binding) httprule.Match {
-	from := key.Name{Namespace: x.key.Namespace, Name: x.key.Name}
+	from := key.NameOf(x.key)
 	m := httprule.Match{Rank: rule.Rank, Created: x.created, From: from, Rule: index}
 	m.Route = envoy.Route{Name: fmt.Sprintf("%s%s/%s/%d", ingress.NamePrefix, from, rule.Name, index), Path: rule.Path, Headers: slices.Clip(rule.Headers)}
 	var err error

@@ -54,7 +54,7 @@ func (r resolver) record(how outcome, winner, loser effective, fields fieldSet) 
 		return
 	}
 	put := func(k, other object.Key, won bool) {
-		r.overrides.Put(r.node, k, override{relation{how, won, key.Name{Namespace: other.Namespace, Name: other.Name}}, fields, r.at.Route}, none{})
+		r.overrides.Put(r.node, k, override{relation{how, won, key.NameOf(other)}, fields, r.at.Route}, none{})
 	}
 	if !loser.Inline {
 		put(loser.Policy, winner.Policy, false)

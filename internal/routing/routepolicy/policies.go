@@ -137,7 +137,7 @@ func (p *Policies) attach(c *incremental.Node, k object.Key) none {
 	as := attachment{Created: o.GetCreationTimestamp().Unix(), Binding: p.schemas[k.Kind].read(o).Binding}
 	for _, t := range p.config.Kinds.find(k.Kind).ResolveTargets(o) {
 		p.byTarget.Put(c, t.Object, k, none{})
-		p.attachments.Put(c, kindTarget{k.Kind, t}, key.Name{Namespace: k.Namespace, Name: k.Name}, as)
+		p.attachments.Put(c, kindTarget{k.Kind, t}, key.NameOf(k), as)
 	}
 	return none{}
 }

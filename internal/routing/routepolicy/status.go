@@ -92,7 +92,7 @@ func (p *Policies) noteEmptyServices(c *incremental.Node, message string, servic
 
 func (p *Policies) conflict(c *incremental.Node, k object.Key, t policy.Target) condition.Problem {
 	attached := p.attached.Get(c, kindTarget{k.Kind, t})
-	if slices.Contains(attached, key.Name{Namespace: k.Namespace, Name: k.Name}) {
+	if slices.Contains(attached, key.NameOf(k)) {
 		return condition.Problem{}
 	}
 	winner := attached[len(attached)-1]

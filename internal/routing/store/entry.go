@@ -39,8 +39,8 @@ type Root[K comparable] interface {
 // byName adapts a collection that holds objects of a single kind.
 type byName struct{ root Root[key.Name] }
 
-func (r byName) Pin(k object.Key)   { r.root.Pin(key.Name{Namespace: k.Namespace, Name: k.Name}) }
-func (r byName) Unpin(k object.Key) { r.root.Unpin(key.Name{Namespace: k.Namespace, Name: k.Name}) }
+func (r byName) Pin(k object.Key)   { r.root.Pin(key.NameOf(k)) }
+func (r byName) Unpin(k object.Key) { r.root.Unpin(key.NameOf(k)) }
 
 // New returns an empty store and adds the ReferenceGrant index to a graph.
 func New(s *incremental.Graph) *Entries {

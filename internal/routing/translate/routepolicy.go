@@ -56,7 +56,7 @@ func (tr *translator) locate(c *incremental.Node, t policy.Target) routepolicy.L
 }
 
 func (tr *translator) locateListener(c *incremental.Node, t policy.Target) routepolicy.Location {
-	parent := tr.routeParent.Get(c, key.Parent{Kind: t.Object.Kind, Name: key.Name{Namespace: t.Object.Namespace, Name: t.Object.Name}})
+	parent := tr.routeParent.Get(c, key.Parent{Kind: t.Object.Kind, Name: key.NameOf(t.Object)})
 	if !parent.Managed {
 		return routepolicy.Location{}
 	}

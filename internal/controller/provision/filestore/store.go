@@ -95,7 +95,7 @@ func gatewayOf(s served) (key.Name, error) {
 	if err != nil || k.Namespace == "" {
 		return key.Name{}, fmt.Errorf("%q is not the name of a Gateway", s.Gateway)
 	}
-	gw := key.Name{Namespace: k.Namespace, Name: k.Name}
+	gw := key.NameOf(k)
 	if _, err := infra.LastGoodChange(gw, s.Class, s.Parameters); err != nil {
 		return key.Name{}, fmt.Errorf("parameters of %s: %w", gw, err)
 	}
