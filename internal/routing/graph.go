@@ -10,7 +10,6 @@ package routing
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 
@@ -276,9 +275,8 @@ func (g *Graph) updateEntry(k object.Key) {
 	}
 	if older, quarantined := g.quarantined[k]; quarantined {
 		kind, _ := Describe(k.Kind)
-		// The annotations of an Ingress may restrict access.
-		changed := k.Kind == object.Ingress && older != nil && !maps.Equal(older.GetAnnotations(), newest.GetAnnotations())
-		if e.Quarantined = older == nil || kind.FailClosed || changed; !e.Quarantined {
+		e.Quarantined = older == nil || kind.FailClosed || kind.AnnotationsChanged(older, newest)
+		if !e.Quarantined {
 			e.Object = older
 		}
 	}

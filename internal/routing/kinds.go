@@ -106,9 +106,9 @@ func describeKinds() []object.Descriptor {
 
 	list := []object.Descriptor{
 		describe[corev1.Namespace](object.Namespace, core("namespaces")),
-		describe[gatewayv1.GatewayClass](object.GatewayClass, object.GatewayResource("gatewayclasses")),
+		withStatus(describe[gatewayv1.GatewayClass](object.GatewayClass, object.GatewayResource("gatewayclasses"))),
 		parameters,
-		describe[configv1.MeshConfig](object.MeshConfig, own("meshconfigs")),
+		withStatus(describe[configv1.MeshConfig](object.MeshConfig, own("meshconfigs"))),
 		podPolicy(object.AccessPolicy, own("accesspolicies"), func(p *configv1.AccessPolicy) *configv1.AccessPolicyStatus { return &p.Status }),
 		podPolicy(object.EgressPolicy, own("egresspolicies"), func(p *configv1.EgressPolicy) *configv1.AccessPolicyStatus { return &p.Status }),
 		grant,
@@ -122,8 +122,8 @@ func describeKinds() []object.Descriptor {
 	list = append(list,
 		describe[corev1.Service](object.Service, core("services")),
 		describe[discoveryv1.EndpointSlice](object.EndpointSlice, discoveryv1.SchemeGroupVersion.WithResource("endpointslices")),
-		gateways,
-		listenerSet,
+		withStatus(gateways),
+		withStatus(listenerSet),
 	)
 	for _, k := range RouteKinds() {
 		list = append(list, k.Descriptor)
@@ -135,9 +135,16 @@ func ingressKinds() []object.Descriptor {
 	networking := networkingv1.SchemeGroupVersion.WithResource
 	parameters := describe[configv1.IngressParameters](object.IngressParameters, configv1.GroupVersion().WithResource("ingressparameters"))
 	parameters.Optional = true // the CRD chart may be older than the controller
-	ingresses := describe[networkingv1.Ingress](object.Ingress, networking("ingresses"))
+	ingresses := withStatus(describe[networkingv1.Ingress](object.Ingress, networking("ingresses")))
 	ingresses.Credentials = ingress.Credentials
+	ingresses.AttachesByClass = true
+	ingresses.ConfiguredByAnnotations = true
 	return []object.Descriptor{parameters, describe[networkingv1.IngressClass](object.IngressClass, networking("ingressclasses")), ingresses}
+}
+
+func withStatus(d object.Descriptor) object.Descriptor {
+	d.OwnStatus = true
+	return d
 }
 
 // podPolicy describes a kind that selects pods. It is optional, because the CRD chart may be older than the controller.

@@ -463,7 +463,7 @@ func quarantineMessage(k object.Key, v quarantine.Entry, newest object.Object) s
 		effect = "the paths of the Ingress answer 503, because it has no last known good version"
 	case v.Fallback == nil:
 		effect = "the route is not served, because it has no last known good version"
-	case k.Kind == object.Ingress && newest != nil && !maps.Equal(newest.GetAnnotations(), v.Fallback.GetAnnotations()):
+	case kind.AnnotationsChanged(v.Fallback, newest):
 		effect = "the paths of the Ingress answer 503, because its last known good version has other annotations"
 	}
 	return effect + "; Envoy rejected this version: " + v.Detail

@@ -133,7 +133,7 @@ func (l *Log) Record(b pipeline.Batch, d routing.Delta) {
 // Aether's GatewayClasses.
 func candidate(k object.Kind) bool {
 	kind, _ := routing.Describe(k)
-	return k == object.Gateway || k == object.ListenerSet || k == object.Ingress || kind.IsRoute()
+	return k == object.Gateway || k == object.ListenerSet || kind.RoutesTraffic()
 }
 
 // Candidates returns the existing Gateways, ListenerSets, routes and Ingresses, in no particular order. A candidate

@@ -165,7 +165,8 @@ func IsShared(r *resource.Resource) bool {
 func routesOf(r *resource.Resource) []object.Key {
 	var routes []object.Key
 	for _, k := range r.Origin {
-		if kind, _ := routing.Describe(k.Kind); kind.IsRoute() || k.Kind == object.Ingress || r.TypeURL == envoy.ScopedRouteType && routing.IsRoutePolicy(k.Kind) {
+		kind, _ := routing.Describe(k.Kind)
+		if kind.RoutesTraffic() || r.TypeURL == envoy.ScopedRouteType && routing.IsRoutePolicy(k.Kind) {
 			routes = append(routes, k)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/internal/routing"
 )
 
 // Findings are the results that a controller replica shares with the others. They must not be modified.
@@ -36,7 +37,8 @@ func (c *Bisector) Adopt(entries map[object.Key]Entry) (changed bool) {
 // newerThan reports whether e has the newer fallback. Versions of an Ingress that differ only in their annotations
 // have the same generation.
 func (e Entry) newerThan(o Entry, kind object.Kind) bool {
-	if kind != object.Ingress || e.Fallback == nil || e.generation() != o.generation() {
+	d, _ := routing.Describe(kind)
+	if !d.ConfiguredByAnnotations || e.Fallback == nil || e.generation() != o.generation() {
 		return e.generation() > o.generation()
 	}
 	order, err := resourceversion.CompareResourceVersion(e.Fallback.GetResourceVersion(), o.Fallback.GetResourceVersion())

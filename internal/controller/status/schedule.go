@@ -38,7 +38,7 @@ const headStart = 10 * time.Second
 // isBulk reports whether a kind has priorityBulk.
 func isBulk(k object.Kind) bool {
 	kind, _ := routing.Describe(k)
-	return kind.IsRoute() || kind.IsPolicy() || k == object.Ingress
+	return kind.RoutesTraffic() || kind.IsPolicy()
 }
 
 // statusesPerWait is the number of statuses in one update that Config.RolloutWait allows for.

@@ -1,6 +1,8 @@
 package object
 
 import (
+	"maps"
+
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -17,6 +19,13 @@ type Descriptor struct {
 	OlderVersions []string
 	// Optional is true if a cluster without the kind's CRD is healthy.
 	Optional bool
+	// AttachesByClass marks a kind that routes requests, but selects its Gateway through a class instead of parentRefs.
+	AttachesByClass bool
+	// ConfiguredByAnnotations marks a kind whose annotations are configuration, and may restrict access. The API server
+	// does not increase the generation when they change.
+	ConfiguredByAnnotations bool
+	// OwnStatus marks a kind with a status that Aether writes, and that none of the accessors below returns.
+	OwnStatus bool
 	// FailClosed marks a policy kind that restricts access. If such a policy cannot be applied, requests to its
 	// targets fail, and no earlier version takes its place.
 	FailClosed bool
@@ -47,11 +56,25 @@ func (k Kind) IsCredential() bool { return k == Secret || k == ConfigMap }
 // IsRoute reports whether objects of the kind attach to listeners through parentRefs.
 func (d Descriptor) IsRoute() bool { return d.RouteStatus != nil }
 
+// RoutesTraffic reports whether objects of the kind send traffic to backends, as routes and Ingresses do.
+func (d Descriptor) RoutesTraffic() bool { return d.IsRoute() || d.AttachesByClass }
+
 // IsPolicy reports whether objects of the kind attach to other objects through targetRefs.
 func (d Descriptor) IsPolicy() bool { return d.PolicyStatus != nil }
 
 // SelectsPods reports whether objects of the kind are policies for the pods of the mesh.
 func (d Descriptor) SelectsPods() bool { return d.PodPolicyStatus != nil }
+
+// HasStatus reports whether Aether writes the status of objects of the kind.
+func (d Descriptor) HasStatus() bool {
+	return d.OwnStatus || d.IsRoute() || d.IsPolicy() || d.SelectsPods()
+}
+
+// AnnotationsChanged reports whether two versions of an object differ in annotations that are configuration.
+// It is false if either version is nil.
+func (d Descriptor) AnnotationsChanged(a, b Object) bool {
+	return d.ConfiguredByAnnotations && a != nil && b != nil && !maps.Equal(a.GetAnnotations(), b.GetAnnotations())
+}
 
 // GatewayResource returns the Gateway API v1 resource with the given plural name.
 func GatewayResource(plural string) schema.GroupVersionResource {

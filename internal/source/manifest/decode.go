@@ -204,7 +204,7 @@ func (r *decoding) metadata() *metav1.ObjectMeta {
 	if r.simpleMeta = decodeSimpleMeta(fields, meta); !r.simpleMeta {
 		*meta = metav1.ObjectMeta{}
 		severity := Warning
-		if r.kind.Kind == object.Ingress { // the field may be a misplaced annotation that restricts access
+		if r.kind.ConfiguredByAnnotations { // the field may be a misplaced annotation that restricts access
 			severity = Refused
 		}
 		r.into(fields, meta, severity, "metadata")
@@ -405,7 +405,7 @@ func (r *decoding) finish(meta *metav1.ObjectMeta) {
 	// Older served versions have the same fields, so they are normalized to the current one.
 	r.Object.GetObjectKind().SetGroupVersionKind(r.kind.gvk())
 	delete(r.doc.content, "apiVersion")
-	if r.kind.Kind == object.Ingress && len(meta.Annotations) > 0 { // they are configuration, so a status must show which version it describes
+	if r.kind.ConfiguredByAnnotations && len(meta.Annotations) > 0 { // a status must show which version it describes
 		r.doc.content["annotations"] = meta.Annotations
 	}
 	content, err := marshal(r.doc.content)

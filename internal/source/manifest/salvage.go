@@ -23,10 +23,10 @@ func salvage(text []byte) (policies []Document) {
 		}
 		for i := range documents {
 			d, _ := routing.Describe(documents[i].Key.Kind)
-			if d.Kind == object.Ingress && err != nil {
+			if d.ConfiguredByAnnotations && err != nil {
 				documents[i].Raw = salvageAnnotations(c.text)
 			}
-			if d.FailClosed && d.IsPolicy() || d.Kind == object.Ingress || len(standin.Essentials(d.Kind, documents[i].Raw)) > 0 {
+			if d.FailClosed && d.IsPolicy() || d.ConfiguredByAnnotations || len(standin.Essentials(d.Kind, documents[i].Raw)) > 0 {
 				policies = append(policies, Document{Key: documents[i].Key, Raw: documents[i].Raw})
 			}
 		}

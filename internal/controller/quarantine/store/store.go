@@ -128,7 +128,7 @@ func (e entry) decode() (object.Key, quarantine.Entry, error) {
 		return k, v, nil
 	}
 	kind, _ := routing.Describe(k.Kind)
-	if !kind.IsRoute() && k.Kind != object.Ingress && !routing.IsRoutePolicy(k.Kind) {
+	if !kind.RoutesTraffic() && !routing.IsRoutePolicy(k.Kind) {
 		return fail(errors.New("only Ingresses, routes and their policies can be quarantined"))
 	}
 	o := kind.New()

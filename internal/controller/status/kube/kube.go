@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -52,11 +51,6 @@ type Sink struct {
 	addresses  storedAddresses
 }
 
-// hasStatus reports whether Aether writes the status of a kind.
-func hasStatus(d object.Descriptor) bool {
-	return d.IsRoute() || d.IsPolicy() || d.SelectsPods() || slices.Contains([]object.Kind{object.GatewayClass, object.Gateway, object.ListenerSet, object.MeshConfig, object.Ingress}, d.Kind)
-}
-
 // describe finds a descriptor by Go type, because decoded objects have an empty TypeMeta.
 func (s *Sink) describe(o object.Object) object.Descriptor { return s.kinds[reflect.TypeOf(o)] }
 
@@ -77,7 +71,7 @@ func New(c Config) (*Sink, error) {
 		s.managers = append(s.managers, c.FormerFieldManager)
 	}
 	for _, kind := range routing.Kinds() {
-		if !hasStatus(kind) {
+		if !kind.HasStatus() {
 			continue
 		}
 		s.kinds[reflect.TypeOf(kind.New())] = kind
