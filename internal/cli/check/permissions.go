@@ -135,7 +135,7 @@ func watchedPermissions(s settings, namespace string) []permission {
 		if d.Kind.Namespaced() {
 			r.allow("list watch", resource)
 		}
-		if d.IsRoute() || d.IsPolicy() || d.SelectsPods() || slices.Contains([]object.Kind{object.Gateway, object.ListenerSet, object.MeshConfig, object.Ingress}, d.Kind) {
+		if d.HasStatus() && d.Kind.Namespaced() {
 			r.allow("update", resource+"/status")
 		}
 	}

@@ -34,7 +34,7 @@ func functions() template.FuncMap {
 
 func isRoute(kind object.Kind) bool {
 	d, _ := routing.Describe(kind)
-	return d.IsRoute() || kind == object.Ingress
+	return d.RoutesTraffic()
 }
 
 // objectLink returns the link to the view of Kind/namespace/name, or "" if it has none.
