@@ -14,11 +14,11 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/httprule"
-	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/route"
@@ -102,14 +102,7 @@ func matchPath(m match) string {
 func shadowed(v *routev3.VirtualHost, matches map[string]match, inMesh bool) (out []shadow, free []string) {
 	first, seen := map[string]string{}, map[string]bool{}
 	for _, r := range v.GetRoutes() {
-		// One match can produce several Envoy routes, with its name as their prefix.
-		name := r.GetName()
-		if part := strings.SplitN(name, "/", 5); len(part) > 4 {
-			name = strings.Join(part[:4], "/")
-		}
-		if strings.HasPrefix(name, ingress.NamePrefix) { // the variants of a path count as one match
-			name = name[:strings.LastIndex(name, "/")]
-		}
+		name := matchName(r)
 		m, is := matches[name]
 		host := v.GetDomains()[0]
 		merged := !inMesh && len(m.Hostnames) > 0 && hostname.BestMatch(m.Hostnames, host) == "" // from a narrower host
@@ -131,6 +124,19 @@ func shadowed(v *routev3.VirtualHost, matches map[string]match, inMesh bool) (ou
 		}
 	}
 	return out, free
+}
+
+// matchName returns the key in [analysis.matches] of the match that produced an Envoy route, or "".
+func matchName(r *routev3.Route) string {
+	name, ok := routename.Parse(r.GetName())
+	switch {
+	case !ok:
+		return ""
+	case name.Object.Kind == object.Ingress: // the matches of a path count as one
+		return name.QualifiedRule()
+	}
+	name.Variants = ""
+	return name.String()
 }
 
 // conditionKey returns a key that is equal for matches with the same conditions.
@@ -182,6 +188,7 @@ func (a *analysis) addIngressMatches(to map[string]match, k object.Key, site rou
 		if site.Name != hostname.Any {
 			m.Hostnames = []string{site.Name}
 		}
-		to[ingress.NamePrefix+key.NameOf(k).String()+"/"+r.Name] = m // the last rule of a path is its own; an earlier one may only redirect to it
+		name := routename.Name{Object: k, Rule: r.Name}
+		to[name.QualifiedRule()] = m // the last rule of a path is its own; an earlier one may only redirect to it
 	}
 }

@@ -23,7 +23,7 @@ import (
 )
 
 // ruleName returns the part of an entry's Envoy route name that identifies its rule.
-func ruleName(e *table.Entry) string { return strings.Split(e.Name, "/")[2] }
+func ruleName(e *table.Entry) string { return e.ParsedName().Rule }
 
 // fieldOf returns the field that an entry comes from. It is empty for a guard.
 func fieldOf(e *table.Entry) string {

@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/diagnose/simulate"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
@@ -61,6 +62,7 @@ func (a *attempt) addOutcome(o Outcome, share float64) {
 
 func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 	o := Outcome{Status: action.Status, Location: action.Location}
+	name, _ := routename.Parse(action.Route)
 	ofIngress := rule.Origin.Kind == object.Ingress
 	switch {
 	case action.Cluster != "":
@@ -73,13 +75,13 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 		if ofIngress {
 			o.Message = a.describeCanary(rule.Entry, rule.service(action.Cluster))
 		}
-		if strings.HasSuffix(action.Route, "/session") {
+		if name.Has(routename.Session) {
 			o.Message = "the request's session selects the backend"
 		}
 		return o
-	case strings.HasSuffix(action.Route, "/preflight"):
+	case name.Has(routename.Preflight):
 		o.Message = "the proxy answers the CORS preflight request"
-	case strings.HasSuffix(action.Route, "/preflight-refused"):
+	case name.Has(routename.PreflightRefused):
 		o.Message = "the CORS filter does not allow the origin"
 	case action.Location == "" && ofIngress:
 		o.Message = a.ingressResponse(rule, action.Status)
@@ -93,7 +95,8 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 }
 
 func isPreflight(action simulate.Action) bool {
-	return strings.HasSuffix(strings.TrimSuffix(action.Route, "-refused"), "/preflight")
+	name, _ := routename.Parse(action.Route)
+	return name.Has(routename.Preflight) || name.Has(routename.PreflightRefused)
 }
 
 // backendTLS is the detail of a BackendTLSPolicy.

@@ -10,6 +10,7 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/model/routename"
 )
 
 // CaptureConfig describes a rewrite or redirect of the requests whose path matches a pattern.
@@ -120,7 +121,8 @@ func (r Route) encodeCaptures(vhost Host) ([]*routev3.Route, error) {
 
 func (r Route) forCapture(i int) Route {
 	c := &r.Captures[i]
-	r.Name, r.Captures = fmt.Sprintf("%s/pattern-%d%s", r.Name, i, c.query), nil
+	r.Name += routename.Pattern(i, c.query)
+	r.Captures = nil
 	r.Headers = append(slices.Clip(r.Headers), HeaderMatch{Name: ":path", Value: c.condition, Regex: true})
 	if c.Redirect != nil {
 		r.Redirect, r.Backends, r.Direct = new(*c.Redirect), nil, nil

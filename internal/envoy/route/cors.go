@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/routename"
 )
 
 const (
@@ -43,11 +44,11 @@ func (s share) preflights() []*routev3.Route {
 	var list []*routev3.Route
 	if others, restricted := s.CORS.disallowedOrigins(); restricted {
 		list = append(list, &routev3.Route{
-			Name: s.Name + "/preflight-refused", Match: s.match(slices.Concat(is, others)...), Action: Respond(403),
+			Name: s.Name + routename.PreflightRefused, Match: s.match(slices.Concat(is, others)...), Action: Respond(403),
 		})
 	}
 	list = append(list, &routev3.Route{
-		Name: s.Name + "/preflight", Match: s.match(is...), Action: Respond(200),
+		Name: s.Name + routename.Preflight, Match: s.match(is...), Action: Respond(200),
 		ResponseHeadersToAdd: s.CORS.preflightHeaders(),
 	})
 	for _, m := range list {
@@ -136,7 +137,7 @@ func (s share) applyLocalCORS(m *routev3.Route) []*routev3.Route {
 	vary(m)
 	if others, restricted := s.CORS.disallowedOrigins(); restricted {
 		other := proto.CloneOf(m)
-		other.Name += "/other-origin"
+		other.Name += routename.OtherOrigin
 		other.Match.Headers = append(other.Match.Headers, append(others, matchPresent("origin"))...)
 		list = append(list, other)
 	}

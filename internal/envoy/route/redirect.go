@@ -7,6 +7,7 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/routename"
 )
 
 func redirectCodes() map[uint32]routev3.RedirectAction_RedirectResponseCode {
@@ -53,7 +54,7 @@ func (s share) redirects(vhost Host, method []*routev3.HeaderMatcher) []*routev3
 	}
 	with := s.match(slices.Concat(method, []*routev3.HeaderMatcher{matchHeader(":authority", wire.String(`.*:[0-9]+`, true))})...)
 	return []*routev3.Route{{
-		Name: s.Name + "/port", Match: with,
+		Name: s.Name + routename.Port, Match: with,
 		Action: &routev3.Route_Redirect{Redirect: d.encode(s.Path, defaultPort)},
 	}, plain}
 }

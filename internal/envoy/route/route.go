@@ -10,6 +10,7 @@ import (
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/routename"
 )
 
 // Encode returns the Envoy routes that implement r in a virtual host. Usually there is one. Extra
@@ -84,7 +85,7 @@ func (f Filters) needsOwnRoute() bool {
 // forBackend returns a route for backend i alone, combining the route's filters with the backend's.
 func (r Route) forBackend(i int) Route {
 	b := r.Backends[i]
-	r.Name = fmt.Sprintf("%s/%d", r.Name, i)
+	r.Name += routename.Backend(i)
 	if b.Cluster == "" {
 		r.Backends = nil
 		return r

@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/routename"
 )
 
 // Session sends the requests of a client to one endpoint. The client holds two tokens. Envoy's filter
@@ -118,7 +119,7 @@ func (r Route) sessionShares(vhost Host) []share {
 			continue
 		}
 		pinned := r.forBackend(i)
-		pinned.Name += "/session"
+		pinned.Name += routename.Session
 		pinned.Backends[0].Weight = 1
 		list = append(list, share{Route: pinned, below: Million, pin: b.Pin})
 		fresh.Backends[i].Response.Add = append(slices.Clip(b.Response.Add), r.pinHeader(b.Pin, vhost))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/model/routename"
 )
 
 // Many backends ignore letter case, repeated slashes and ";" parameters in a path, or decode %2F, although
@@ -99,7 +100,7 @@ func (r Route) guard() (Route, bool) {
 		pattern.WriteString(separators + escapedOrNot(segment))
 	}
 	path := PathMatch{Kind: PathRegex, Value: "(?i)" + pattern.String() + rest}
-	guard := Route{Name: r.Name + "/spelling", Path: path, Headers: r.Headers, Method: r.Method, Query: r.Query, NotFound: true}
+	guard := Route{Name: r.Name + routename.Spelling, Path: path, Headers: r.Headers, Method: r.Method, Query: r.Query, NotFound: true}
 	return guard, check.Regex(path.Value) == nil
 }
 

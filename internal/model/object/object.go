@@ -22,6 +22,7 @@ const (
 	Gateway           Kind = "Gateway"
 	ListenerSet       Kind = "ListenerSet"
 	HTTPRoute         Kind = "HTTPRoute"
+	GRPCRoute         Kind = "GRPCRoute"
 	ReferenceGrant    Kind = "ReferenceGrant"
 	Namespace         Kind = "Namespace"
 	Service           Kind = "Service"

@@ -13,6 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -99,28 +100,13 @@ func (t tags) flow() inspect.Flow {
 		f.Host, f.Port = strings.ToLower(host), uint16(port)
 		return f
 	}
-	f.RouteKind, f.Route = parseRoute(t[hcm.TagRoute])
+	if route, ok := routename.Parse(t[hcm.TagRoute]); ok {
+		f.RouteKind, f.Route = string(route.Object.Kind), route.Object.Namespace+"/"+route.Object.Name
+	}
 	if f.Service, f.Port = parseCluster(t[hcm.TagCluster]); f.Service == "" {
 		f.Peer = ServiceAccount(t[hcm.TagPeer])
 	}
 	return f
-}
-
-// parseRoute parses [grpc:|ingress:]namespace/name/rule/match. The names of Aether's own routes have fewer parts,
-// or contain "|".
-func parseRoute(text string) (kind, name string) {
-	text, grpc := strings.CutPrefix(text, "grpc:")
-	text, ingress := strings.CutPrefix(text, "ingress:")
-	parts := strings.Split(text, "/")
-	switch {
-	case len(parts) < 4 || strings.Contains(text, "|"):
-		return "", ""
-	case ingress:
-		return "Ingress", parts[0] + "/" + parts[1]
-	case grpc:
-		return "GRPCRoute", parts[0] + "/" + parts[1]
-	}
-	return "HTTPRoute", parts[0] + "/" + parts[1]
 }
 
 // parseCluster parses [tcp/]namespace/name/port[/h2|/tcp|/tls][/unverified][/lookup][/retry][@gateway][~policy]. It reads

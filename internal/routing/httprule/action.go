@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -59,7 +60,7 @@ func (s Set) DefaultSession(m *Match, session *route.Session, backend func(clust
 	}
 	m.Session, m.Backends = new(*session), slices.Clone(m.Backends)
 	m.Session.Path = cmp.Or(session.Path, path)
-	m.Session.Name = cmp.Or(session.Name, defaultSessionName(m.ruleName()+CookiePathSeparator+m.Session.Path))
+	m.Session.Name = cmp.Or(session.Name, defaultSessionName(m.ParsedName().QualifiedRule()+CookiePathSeparator+m.Session.Path))
 	var refs references
 	for i := range m.Backends {
 		if k, populated := backend(m.Backends[i].Cluster); populated {
@@ -68,7 +69,11 @@ func (s Set) DefaultSession(m *Match, session *route.Session, backend func(clust
 	}
 }
 
-func (m *Match) ruleName() string { return m.Name[:strings.LastIndexByte(m.Name, '/')] }
+// ParsedName returns the parts of the match's Envoy route name. It is zero for a route that belongs to no rule.
+func (m *Match) ParsedName() routename.Name {
+	name, _ := routename.Parse(m.Name)
+	return name
+}
 
 // SeparateSessions renames the cookies from policies that rules with different backends would overwrite. applied
 // holds the set's matches with their policies. The first rule keeps the name, unless a sessionPersistence uses it.
@@ -90,7 +95,7 @@ func (s Set) SeparateSessions(applied []Match) {
 		if !taken[k.name] {
 			names[k], taken[k.name] = k.name, true
 		} else if names[k] == "" {
-			names[k] = k.name + "-" + digest(m.ruleName())
+			names[k] = k.name + "-" + digest(m.ParsedName().QualifiedRule())
 		}
 		session.Name = names[k]
 	}

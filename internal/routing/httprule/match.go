@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/routing/condition"
 )
 
@@ -37,9 +38,10 @@ func (m *Matcher) AddHeader(matchType *gatewayv1.HeaderMatchType, name, value st
 }
 
 // compileMatches returns the valid matches of the named rule and the problem of the last invalid one.
-func compileMatches(matchers []Matcher, rule string) (list []Match, invalid condition.Problem) {
+func compileMatches(matchers []Matcher, name routename.Name) (list []Match, invalid condition.Problem) {
 	for i, m := range matchers {
-		r := envoy.Route{Name: fmt.Sprintf("%s/%d", rule, i), Path: m.Path, Method: m.Method, Headers: m.Headers, Query: m.Query}
+		name.Match = i
+		r := envoy.Route{Name: name.String(), Path: m.Path, Method: m.Method, Headers: m.Headers, Query: m.Query}
 		if err := cmp.Or(m.Err, r.Validate()); err != nil {
 			invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "match %d: %v", i, err).At("matches[%d]", i)
 			continue

@@ -2,6 +2,7 @@ package httprule
 
 import (
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backend"
 )
 
@@ -37,8 +38,13 @@ func (p Protocol) UnavailableStatus() string { return p.choose("503", "UNAVAILAB
 // NotFoundStatus names the status that a client receives if no rule matches.
 func (p Protocol) NotFoundStatus() string { return p.choose("404", "UNIMPLEMENTED") }
 
-// namePrefix keeps Envoy route names distinct when routes of two kinds have the same name.
-func (p Protocol) namePrefix() string { return p.choose("", "grpc:") }
+// kind returns the kind in the names of the protocol's Envoy routes.
+func (p Protocol) kind() object.Kind {
+	if p == GRPC {
+		return object.GRPCRoute
+	}
+	return object.HTTPRoute
+}
 
 func (p Protocol) choose(http, grpc string) string {
 	if p == GRPC {

@@ -16,6 +16,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/key"
@@ -63,7 +64,7 @@ func Compile(r Route, resolve Resolver) Set {
 	for i, name := range names(r.Rules) {
 		rule, id := &r.Rules[i], RuleID{Index: i, Name: name}
 		refs := &references{rule: i, resolve: resolve, protocol: r.Protocol}
-		matches, problem := compileRule(rule, r.Protocol.namePrefix()+from.String()+"/"+name, refs)
+		matches, problem := compileRule(rule, routename.Name{Object: from.Object(r.Protocol.kind()), Rule: name}, refs)
 		unresolved = append(unresolved, refs.bad...)
 		if problem.IsZero() {
 			set.Backends = append(set.Backends, refs.good...)
@@ -121,9 +122,9 @@ func names(rules []Rule) []string {
 }
 
 // compileRule returns the valid matches of a rule. If the rule is invalid, they have no backends.
-func compileRule(r *Rule, name string, refs *references) ([]Match, condition.Problem) {
+func compileRule(r *Rule, name routename.Name, refs *references) ([]Match, condition.Problem) {
 	matches, invalid := compileMatches(r.Matchers, name)
-	target, problem := compileTarget(r, name, refs)
+	target, problem := compileTarget(r, name.QualifiedRule(), refs)
 	invalid = cmp.Or(invalid, problem)
 	withTarget := func(m Match) Match {
 		m.Filters, m.Backends, m.Timeout, m.IdleTimeout = target.Filters, target.Backends, target.Timeout, target.IdleTimeout

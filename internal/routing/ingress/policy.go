@@ -11,13 +11,13 @@ import (
 	"aether.io/aether/internal/routing/routepolicy"
 )
 
-// NamePrefix starts the names of an Ingress's Envoy routes and of its inline policies. No object has a colon in its name.
-const NamePrefix = "ingress:"
+// inlinePrefix starts the names of an Ingress's inline policies. No object has a colon in its name.
+const inlinePrefix = "ingress:"
 
 // Inline returns the policies of a rule in the form that package routepolicy applies.
 func Inline(p expansion.Policies) (list []routepolicy.Inline) {
 	at := func(kind object.Kind, suffix string) object.Key {
-		return object.Key{Kind: kind, Namespace: p.Owner.Namespace, Name: strings.TrimSuffix(NamePrefix+p.Owner.Name+":"+suffix, ":")}
+		return object.Key{Kind: kind, Namespace: p.Owner.Namespace, Name: strings.TrimSuffix(inlinePrefix+p.Owner.Name+":"+suffix, ":")}
 	}
 	if p.Auth != nil {
 		o := &configv1.AuthPolicy{Spec: *p.Auth}
@@ -35,7 +35,7 @@ func Inline(p expansion.Policies) (list []routepolicy.Inline) {
 
 // OwnerOf returns the Ingress of an inline policy, or false for a policy that is an object.
 func OwnerOf(policy object.Key) (key.Name, bool) {
-	name, inline := strings.CutPrefix(policy.Name, NamePrefix)
+	name, inline := strings.CutPrefix(policy.Name, inlinePrefix)
 	name, _, _ = strings.Cut(name, ":")
 	return key.Name{Namespace: policy.Namespace, Name: name}, inline
 }

@@ -2,7 +2,6 @@ package route
 
 import (
 	"cmp"
-	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	envoyroute "aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/httprule"
@@ -102,9 +102,9 @@ func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
 // match converts a rule. An invalid rule keeps its precedence and answers 503. If its conditions are invalid, it
 // takes the requests that they could have selected.
 func (x *ingressCompiler) match(rule *expansion.Rule, index int, set *httprule.Set, b *binding) httprule.Match {
-	from := key.NameOf(x.key)
-	m := httprule.Match{Rank: rule.Rank, Created: x.created, From: from, Rule: index}
-	m.Route = envoy.Route{Name: fmt.Sprintf("%s%s/%s/%d", ingress.NamePrefix, from, rule.Name, index), Path: rule.Path, Headers: slices.Clip(rule.Headers)}
+	name := routename.Name{Object: x.key, Rule: rule.Name, Match: index}
+	m := httprule.Match{Rank: rule.Rank, Created: x.created, From: key.NameOf(x.key), Rule: index}
+	m.Route = envoy.Route{Name: name.String(), Path: rule.Path, Headers: slices.Clip(rule.Headers)}
 	var err error
 	for _, p := range rule.Patterns {
 		h, invalid := envoyroute.DecodedPathCondition(p.Regex)

@@ -16,7 +16,7 @@ import (
 func Kind() route.Kind {
 	return route.Kind{
 		Descriptor: object.Descriptor{
-			Kind:        "GRPCRoute",
+			Kind:        object.GRPCRoute,
 			Resource:    object.GatewayResource("grpcroutes"),
 			New:         func() object.Object { return &gatewayv1.GRPCRoute{} },
 			RouteStatus: func(o object.Object) *gatewayv1.RouteStatus { return &o.(*gatewayv1.GRPCRoute).Status.RouteStatus },
