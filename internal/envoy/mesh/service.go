@@ -21,6 +21,7 @@ import (
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -125,7 +126,8 @@ func (s ServicePort) TCPCluster(address netip.AddrPort, preload bool) ([]*resour
 	s = s.limitTo(address.Addr())
 	// A TCP proxy cannot exclude an endpoint that just failed, but round robin selects another.
 	c := s.cluster(&b, TCPClusterName(address), clusterv3.Cluster_ROUND_ROBIN, mesh.ALPNTCP)
-	c.AltStatName = tcpPrefix + s.httpName() // Envoy ends the cluster label of a metric at the first dot
+	stats := clustername.Name{MeshTCP: true, Namespace: s.Service.GetNamespace(), Service: s.Service.GetName(), Port: s.Port.GetPort()}
+	c.AltStatName = stats.String() // Envoy ends the cluster label of a metric at the first dot
 	if !preload {
 		c.Metadata.FilterMetadata[onDemandKey] = &structpb.Struct{}
 	}

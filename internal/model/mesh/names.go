@@ -4,8 +4,9 @@
 package mesh
 
 import (
-	"fmt"
 	"net/netip"
+
+	"aether.io/aether/internal/model/clustername"
 )
 
 // Labels that users set.
@@ -125,5 +126,5 @@ const ScopePrefix = "mesh/"
 
 // HTTPCluster returns the name of the Envoy cluster for HTTP requests to a Service port.
 func HTTPCluster(namespace, service string, port uint32) string {
-	return fmt.Sprintf("%s/%s/%d", namespace, service, port)
+	return clustername.Name{Namespace: namespace, Service: service, Port: port}.String()
 }

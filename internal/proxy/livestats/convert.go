@@ -13,6 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -103,33 +104,12 @@ func (t tags) flow() inspect.Flow {
 	if route, ok := routename.Parse(t[hcm.TagRoute]); ok {
 		f.RouteKind, f.Route = string(route.Object.Kind), route.Object.Namespace+"/"+route.Object.Name
 	}
-	if f.Service, f.Port = parseCluster(t[hcm.TagCluster]); f.Service == "" {
+	if cluster, ok := clustername.Parse(t[hcm.TagCluster]); ok {
+		f.Service, f.Port = cluster.Namespace+"/"+cluster.Service, uint16(cluster.Port)
+	} else {
 		f.Peer = ServiceAccount(t[hcm.TagPeer])
 	}
 	return f
-}
-
-// parseCluster parses [tcp/]namespace/name/port[/h2|/tcp|/tls][/unverified][/lookup][/retry][@gateway][~policy]. It reads
-// from the end, because a namespace can be named "tcp".
-func parseCluster(text string) (service string, port uint16) {
-	text, _, _ = strings.Cut(text, "~")
-	text, _, _ = strings.Cut(text, "@")
-	for _, option := range []string{"/retry", "/lookup", "/unverified"} {
-		text = strings.TrimSuffix(text, option)
-	}
-	parts := strings.Split(text, "/")
-	if last := len(parts) - 1; slices.Contains([]string{"h2", "tcp", "tls"}, parts[last]) {
-		parts = parts[:last]
-	}
-	if len(parts) < 3 {
-		return "", 0
-	}
-	parts = parts[len(parts)-3:]
-	number, err := strconv.ParseUint(parts[2], 10, 16)
-	if err != nil {
-		return "", 0
-	}
-	return parts[0] + "/" + parts[1], uint16(number)
 }
 
 // ServiceAccount returns the namespace/name of the ServiceAccount in a SPIFFE ID.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
 )
@@ -145,37 +146,29 @@ const (
 // UsesBackendTLS reports whether a BackendTLSPolicy applies to the traffic.
 func (t Traffic) UsesBackendTLS() bool { return t == Requests || t == Decrypted }
 
-// Cluster returns the Envoy cluster name: <namespace>/<service>/<port>, then /h2 if HTTP2 is set, or
-// /tcp, /tls or /udp for other traffic than requests, then /unverified, /lookup and /retry if those are set, then
-// @<namespace>/<gateway> if Gateway is set, then ~<namespace>/<policy> if Policy is set, then Merged.
+// Cluster returns the Envoy cluster name.
 func (s Service) Cluster() string {
-	name := fmt.Sprintf("%s/%d%s", s.Service, s.Port, [...]string{"", "/tcp", "/tls", "/udp"}[s.Traffic])
-	if s.HTTP2 {
-		name += "/h2"
+	transports := [...]clustername.Transport{
+		Requests: clustername.HTTP, Stream: clustername.TCP, Decrypted: clustername.TLS, Datagrams: clustername.UDP,
 	}
-	if s.Unverified {
-		name += "/unverified"
-	}
-	if s.Lookup {
-		name += "/lookup"
-	}
-	if s.RouteRetry {
-		name += "/retry"
+	name := clustername.Name{
+		Namespace: s.Service.Namespace, Service: s.Service.Name, Port: s.Port, Transport: transports[s.Traffic],
+		HTTP2: s.HTTP2, Unverified: s.Unverified, Lookup: s.Lookup, Retry: s.RouteRetry,
 	}
 	if s.Gateway != (Name{}) {
-		name += "@" + s.Gateway.String()
+		name.Gateway = s.Gateway.String()
 	}
 	if s.Policy != (object.Key{}) {
-		name += "~" + s.Policy.Namespace + "/" + s.Policy.Name + s.Merged
+		name.Policies = s.Policy.Namespace + "/" + s.Policy.Name + s.Merged
 	}
-	return name
+	return name.String()
 }
 
 // WithPolicies selects the cluster settings of one or more policies of a kind, in order of precedence.
 func (s Service) WithPolicies(policies []object.Key) Service {
 	s.Policy, s.Merged = policies[0], ""
 	for _, k := range policies[1:] {
-		s.Merged += "~" + k.Namespace + "/" + k.Name
+		s.Merged += clustername.PolicySeparator + k.Namespace + "/" + k.Name
 	}
 	return s
 }
@@ -183,7 +176,7 @@ func (s Service) WithPolicies(policies []object.Key) Service {
 // Policies returns the argument of [Service.WithPolicies]. Policy must be set.
 func (s Service) Policies() []object.Key {
 	list := []object.Key{s.Policy}
-	for _, text := range strings.Split(s.Merged, "~")[1:] {
+	for _, text := range strings.Split(s.Merged, clustername.PolicySeparator)[1:] {
 		namespace, name, _ := strings.Cut(text, "/")
 		list = append(list, object.Key{Kind: s.Policy.Kind, Namespace: namespace, Name: name})
 	}
