@@ -3,7 +3,6 @@ package migrate
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"reflect"
 	"slices"
 
@@ -125,11 +124,16 @@ func staying(e table.Entry, later []table.Entry) *rule {
 	for _, o := range append([]table.Entry{e}, later...) {
 		next := match{paths: expression(o.Path), method: e.Method, headers: r.Headers, fixed: &o.Rank}
 		known := slices.ContainsFunc(r.matches, func(m match) bool { return m.paths == next.paths && m.rank() == next.rank() })
-		if !known && o.Origin == e.Origin && (len(r.matches) == 0 || o.Origin.Kind == object.Ingress && path.Dir(o.Name) == path.Dir(e.Name)) {
+		if !known && o.Origin == e.Origin && (len(r.matches) == 0 || sameIngressRule(&o, &e)) {
 			r.matches = append(r.matches, next)
 		}
 	}
 	return r
+}
+
+// sameIngressRule reports whether two entries of one object come from the same rule of an Ingress.
+func sameIngressRule(a, b *table.Entry) bool {
+	return a.Origin.Kind == object.Ingress && a.ParsedName().Rule == b.ParsedName().Rule
 }
 
 // convert gives each rule its matches, and adds it to its site.

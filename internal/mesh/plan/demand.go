@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
-	"strings"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
 	envoymesh "aether.io/aether/internal/envoy/mesh"
+	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -32,8 +32,10 @@ func (p *Planner) Request(clusters []resource.Name) {
 		}
 		p.demand.requested[name.Name] = true
 		address, ok := envoymesh.ClusterAddress(name.Name)
-		if !ok { // namespace/name/port
-			p.touchService(name.Name[:max(strings.LastIndexByte(name.Name, '/'), 0)])
+		if !ok {
+			if cluster, isService := clustername.Parse(name.Name); isService {
+				p.touchService(cluster.Namespace + "/" + cluster.Service)
+			}
 			continue
 		}
 		for _, kind := range []Kind{PodIP, HTTP, TCP, LoadBalancer, NodePort} {
