@@ -65,9 +65,7 @@ func (r Request) actions(m *routev3.Route, share float64) ([]Action, error) {
 		return []Action{base}, nil
 	case *routev3.Route_Redirect:
 		base.Status = route.RedirectStatus(a.Redirect.GetResponseCode())
-		if base.Location, err = r.location(m.GetMatch(), a.Redirect); err == nil {
-			base.Location, err = r.responseHeader(m.GetResponseHeadersToAdd(), "location", base.Location)
-		}
+		base.Location, err = r.location(m)
 		return []Action{base}, err
 	case *routev3.Route_Route:
 		base.Authority = cmp.Or(a.Route.GetHostRewriteLiteral(), r.Authority)
@@ -118,8 +116,14 @@ func (r Request) rewrite(m *routev3.RouteMatch, prefix string, regex *matcherv3.
 }
 
 // location returns the Location header of a redirect.
-func (r Request) location(m *routev3.RouteMatch, d *routev3.RedirectAction) (string, error) {
-	target, err := r.rewrite(m, d.GetPrefixRewrite(), d.GetRegexRewrite())
+func (r Request) location(m *routev3.Route) (string, error) {
+	d := m.GetRedirect()
+	target, err := r.rewrite(m.GetMatch(), d.GetPrefixRewrite(), d.GetRegexRewrite())
+	if err != nil {
+		return "", err
+	}
+	r.Path, _, _ = strings.Cut(target, "?") // Envoy rewrites the request itself, so response headers read the result
+	r.Query = target[len(r.Path):]
 	if d.GetPathRedirect() != "" {
 		target = d.GetPathRedirect() + r.Query
 	}
@@ -128,7 +132,7 @@ func (r Request) location(m *routev3.RouteMatch, d *routev3.RedirectAction) (str
 	if port := d.GetPortRedirect(); port != 0 {
 		host = fmt.Sprintf("%s:%d", WithoutPort(host), port)
 	}
-	return scheme + "://" + host + "/" + strings.TrimPrefix(target, "/"), err
+	return r.changeLocation(m, scheme+"://"+host+"/"+strings.TrimPrefix(target, "/"))
 }
 
 // WithoutPort returns the host of an authority. An IPv6 address keeps its brackets.

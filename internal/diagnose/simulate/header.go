@@ -1,12 +1,14 @@
 package simulate
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 
 	"aether.io/aether/internal/envoy/hcm"
 )
@@ -26,26 +28,31 @@ func (r *Received) VerifyClient(label string, headers []hcm.CertificateHeader) {
 	r.add(Header{Name: hcm.ClientsHeader, Value: label})
 }
 
-// responseHeader returns the value of a response header after a route has overwritten it.
-func (r Request) responseHeader(changes []*corev3.HeaderValueOption, name, value string) (string, error) {
-	for _, c := range changes {
-		if h := c.GetHeader(); strings.EqualFold(h.GetKey(), name) && c.GetAppendAction() == corev3.HeaderValueOption_OVERWRITE_IF_EXISTS_OR_ADD {
-			text, err := r.format(h.GetValue())
-			if err != nil {
-				return "", fmt.Errorf("header %s: %w", name, err)
-			}
-			if text != "" {
-				value = text
-			}
-		}
+// changeLocation returns the Location header of a redirect after a route's header changes, or "" if they remove it.
+func (r Request) changeLocation(m *routev3.Route, location string) (string, error) {
+	if slices.ContainsFunc(m.GetResponseHeadersToRemove(), isLocation) {
+		location = ""
 	}
-	return value, nil
+	for _, c := range m.GetResponseHeadersToAdd() {
+		overwrites := c.GetAppendAction() == corev3.HeaderValueOption_OVERWRITE_IF_EXISTS_OR_ADD
+		if !isLocation(c.GetHeader().GetKey()) || location != "" && !overwrites {
+			continue
+		}
+		text, err := r.format(c.GetHeader().GetValue())
+		if err != nil {
+			return "", fmt.Errorf("header location: %w", err)
+		}
+		location = cmp.Or(text, location)
+	}
+	return location, nil
 }
+
+func isLocation(header string) bool { return strings.EqualFold(header, "location") }
 
 // formatCommand matches a command of an Envoy format string, or an escaped percent sign.
 var formatCommand = regexp.MustCompile(`%[^%]*%`)
 
-// format evaluates an Envoy format string.
+// format evaluates an Envoy format string for a redirect.
 func (r Request) format(text string) (out string, err error) {
 	values := map[string]string{
 		"%%": "%", "%PATH(NQ:PATH)%": r.Path, "%CEL(request.query)%": strings.TrimPrefix(r.Query, "?"),
@@ -54,6 +61,9 @@ func (r Request) format(text string) (out string, err error) {
 	out = formatCommand.ReplaceAllStringFunc(text, func(command string) string {
 		if name, isHeader := strings.CutPrefix(command, "%REQ("); isHeader {
 			return strings.Join(r.Values(strings.TrimSuffix(name, ")%")), ",")
+		}
+		if strings.HasPrefix(command, "%RESP(") && command != "%RESP(location)%" { // no backend has responded
+			return ""
 		}
 		value, known := values[command]
 		if !known {

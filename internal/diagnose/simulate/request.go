@@ -1,7 +1,7 @@
 // Package simulate predicts how Envoy handles a request. It applies the connection manager's
 // normalization, and evaluates encoded Envoy routes. It knows nothing about the Gateway API, and returns
-// an error for a matcher or action that it does not know. test/component/reference compares its
-// predictions with Envoy.
+// an error for a matcher or action that it does not know. test/component/reference and test/component/ingress
+// compare its predictions with Envoy.
 package simulate
 
 import (
