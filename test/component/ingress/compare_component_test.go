@@ -22,6 +22,7 @@ var (
 
 const (
 	requestsPerHost = 30
+	tracesPerHost   = 10 // a trace takes longer than a request
 	deniedAddress   = "RBAC: access denied"
 )
 
@@ -205,9 +206,12 @@ func TestSameAsNginx(t *testing.T) {
 		}
 		unsupported := slices.ContainsFunc(findings, func(f string) bool { return strings.HasPrefix(f, "UnsupportedSetting") })
 		var differences []string
-		for range requestsPerHost {
+		for i := range requestsPerHost {
 			req, unusual := generateRequest(random, members[0].host)
 			want, got := must.Get(send(t, port, req))(t), must.Get(r.send(t, req))(t)
+			if i < tracesPerHost {
+				r.expectTrace(t, req, got)
+			}
 			if want.status == http.StatusMethodNotAllowed && got.status == http.StatusNotFound { // nginx's answer in place of a backend
 				want.status, want.header = got.status, got.header
 			}

@@ -1,6 +1,7 @@
 //go:build component
 
 // Package ingress_test checks Ingresses against a real Envoy, and compares the dialect IngressNginx with a real nginx.
+// It also compares the responses of Envoy with their traces.
 package ingress_test
 
 import (
@@ -22,6 +23,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
@@ -37,6 +39,8 @@ import (
 
 const (
 	waitTimeout = time.Minute
+	controller  = "example.com/ours"
+	release     = "aether-system"
 	prefix      = "nginx.ingress.kubernetes.io/"
 )
 
@@ -53,6 +57,9 @@ type rig struct {
 	created  map[object.Key]time.Time
 	statuses map[object.Key]routing.Status
 	ports    map[string]int // the port of each backend, by name
+
+	objects     map[object.Key]object.Object
+	translation *analyze.Translation // of objects; nil until a trace needs it
 }
 
 const base = `
@@ -91,10 +98,11 @@ func newRig(t *testing.T, spec string) *rig {
 		server: must.Get(admit.New())(t), offset: must.Get(freeport.Offset(80, 443))(t),
 		plane:   must.Get(dataplane.Start(t.Context(), dataplane.Config{Envoy: programs.Envoy(t), Log: os.Stderr}))(t),
 		created: map[object.Key]time.Time{}, statuses: map[object.Key]routing.Status{}, ports: map[string]int{},
+		objects: map[object.Key]object.Object{},
 	}
 	t.Cleanup(func() { must.NoError(t, r.plane.Close()) })
 	r.graph = must.Get(routing.New(routing.Config{
-		ControllerName: "example.com/ours", ReleaseNamespace: "aether-system", Address: "127.0.0.1", PortOffset: uint32(r.offset),
+		ControllerName: controller, ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.offset),
 	}))(t)
 	r.apply(t, base, parameters(spec), certificate(t, "edge", "fallback", "fallback.test", "*.wild.test"), class("nginx", "dialect: IngressNginx"), class("standard", ""),
 		r.service(t, echo.Config{Name: "a"}), r.service(t, echo.Config{Name: "b"}), r.service(t, echo.Config{Name: "c"}))
@@ -126,6 +134,7 @@ func (r *rig) change(t *testing.T, manifest string) object.Change {
 func (r *rig) update(t *testing.T, changes ...object.Change) {
 	t.Helper()
 	send := func(changes ...object.Change) {
+		r.record(changes)
 		delta := r.graph.Apply(changes)
 		for _, s := range delta.Statuses {
 			r.statuses[s.Key] = s
@@ -148,6 +157,12 @@ func (r *rig) update(t *testing.T, changes ...object.Change) {
 // service starts a server and returns the manifests of its Service.
 func (r *rig) service(t *testing.T, c echo.Config) string {
 	t.Helper()
+	if own := c.Handler; own != nil {
+		c.Handler = http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+			w.Header().Set(echo.BackendHeader, c.Name)
+			own.ServeHTTP(w, req)
+		})
+	}
 	s := must.Get(echo.Start(t.Context(), c))(t)
 	t.Cleanup(s.Close)
 	r.ports[c.Name] = s.Port
@@ -249,21 +264,26 @@ type request struct {
 	tls         *tls.Config
 }
 
+// port returns the port of the listener for the request's scheme.
+func (r request) port() int {
+	if strings.HasPrefix(r.url, "https:") {
+		return 443
+	}
+	return 80
+}
+
 // response is a response and, if it comes from the echo server, the request that the server saw.
 type response struct {
 	status      int
 	header      http.Header
 	body        string
+	backend     string // empty if the proxy has responded
 	seen        echo.Seen
 	certificate string // the common name
 }
 
 func (r *rig) send(t *testing.T, req request) (response, error) {
-	port := r.offset + 80
-	if strings.HasPrefix(req.url, "https:") {
-		port = r.offset + 443
-	}
-	return send(t, port, req)
+	return send(t, r.offset+req.port(), req)
 }
 
 // send sends the path exactly as the URL has it, on a new connection.
@@ -289,11 +309,11 @@ func send(t *testing.T, port int, in request) (response, error) {
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
-	out := response{status: resp.StatusCode, header: resp.Header, body: string(body)}
+	out := response{status: resp.StatusCode, header: resp.Header, body: string(body), backend: resp.Header.Get(echo.BackendHeader)}
 	if resp.TLS != nil {
 		out.certificate = resp.TLS.PeerCertificates[0].Subject.CommonName
 	}
-	if err == nil && resp.Header.Get(echo.BackendHeader) != "" && strings.HasPrefix(out.body, "{") {
+	if err == nil && out.backend != "" && strings.HasPrefix(out.body, "{") {
 		err = json.Unmarshal(body, &out.seen)
 	}
 	return out, err
@@ -313,12 +333,14 @@ func (r response) summary() string {
 	return strings.TrimSpace(fmt.Sprint(r.status, " ", r.header.Get("Location")))
 }
 
+// expect sends a request, and compares the response with a summary and with the request's trace.
 func (r *rig) expect(t *testing.T, req request, want string) response {
 	t.Helper()
 	got := must.Get(r.send(t, req))(t)
 	if got.summary() != want {
 		t.Errorf("%s %s with %v: got %q, want %q", req.method, req.url, req.headers, got.summary(), want)
 	}
+	r.expectTrace(t, req, got)
 	return got
 }
 
