@@ -32,6 +32,8 @@ type Settings struct {
 	ManagedNamespaces []string `protobuf:"bytes,1,rep,name=managed_namespaces,json=managedNamespaces,proto3" json:"managed_namespaces,omitempty"`
 	// Those of them whose Services get HTTP handling only on demand, sorted.
 	OnDemandNamespaces []string `protobuf:"bytes,2,rep,name=on_demand_namespaces,json=onDemandNamespaces,proto3" json:"on_demand_namespaces,omitempty"`
+	// The namespaces, managed or not, with a running pod that has yet to join or leave the mesh, sorted.
+	ChangingNamespaces []string `protobuf:"bytes,3,rep,name=changing_namespaces,json=changingNamespaces,proto3" json:"changing_namespaces,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -76,6 +78,13 @@ func (x *Settings) GetManagedNamespaces() []string {
 func (x *Settings) GetOnDemandNamespaces() []string {
 	if x != nil {
 		return x.OnDemandNamespaces
+	}
+	return nil
+}
+
+func (x *Settings) GetChangingNamespaces() []string {
+	if x != nil {
+		return x.ChangingNamespaces
 	}
 	return nil
 }
@@ -1500,10 +1509,11 @@ var File_api_mesh_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
-	"\x16api/mesh/v1/mesh.proto\x12\x10coxswain.mesh.v1\"k\n" +
+	"\x16api/mesh/v1/mesh.proto\x12\x10coxswain.mesh.v1\"\x9c\x01\n" +
 	"\bSettings\x12-\n" +
 	"\x12managed_namespaces\x18\x01 \x03(\tR\x11managedNamespaces\x120\n" +
-	"\x14on_demand_namespaces\x18\x02 \x03(\tR\x12onDemandNamespaces\"\x98\x02\n" +
+	"\x14on_demand_namespaces\x18\x02 \x03(\tR\x12onDemandNamespaces\x12/\n" +
+	"\x13changing_namespaces\x18\x03 \x03(\tR\x12changingNamespaces\"\x98\x02\n" +
 	"\tTelemetry\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12.\n" +
 	"\x13access_logs_enabled\x18\x02 \x01(\bR\x11accessLogsEnabled\x12B\n" +
