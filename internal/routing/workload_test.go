@@ -156,6 +156,49 @@ func TestSettingsListManagedNamespacesUntilRemoval(t *testing.T) {
 	requireEqual(t, before, r.state())
 }
 
+func TestSettingsListChangingNamespaces(t *testing.T) {
+	condition := func(status corev1.ConditionStatus, reason string) func(*corev1.Pod) {
+		return func(p *corev1.Pod) {
+			p.Status.Conditions = []corev1.PodCondition{{Type: mesh.Condition, Status: status, Reason: reason}}
+		}
+	}
+	enroll, remove := condition(corev1.ConditionTrue, mesh.ReasonStrictPending), func(p *corev1.Pod) { p.Status.Conditions = nil }
+	for name, c := range map[string]struct {
+		managed    bool
+		start, end func(*corev1.Pod)
+	}{
+		"the pods join":        {true, remove, enroll},
+		"they cannot join":     {true, remove, condition(corev1.ConditionFalse, mesh.ReasonNoAgent)},
+		"they opt out":         {true, remove, func(p *corev1.Pod) { p.Labels = map[string]string{mesh.ManagedLabel: "false"} }},
+		"they terminate":       {true, remove, func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{} }},
+		"they finish":          {true, remove, func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded }},
+		"they have no sandbox": {true, remove, func(p *corev1.Pod) { p.Status.PodIPs = nil }},
+		"they leave":           {false, enroll, remove},
+		"they cannot leave":    {false, enroll, condition(corev1.ConditionUnknown, mesh.ReasonUnconfirmed)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			podOn := func(node string, edit func(*corev1.Pod)) object.Change {
+				pod := scheduledPod("shop", "on-"+node)
+				pod.Spec.NodeName, pod.Status.PodIPs = node, []corev1.PodIP{{IP: "10.0.0.1"}}
+				edit(pod)
+				return change(pod, object.Pod)
+			}
+			want := &meshv1.Settings{ChangingNamespaces: []string{"shop"}}
+			if c.managed {
+				want.ManagedNamespaces = []string{"shop"}
+			}
+			r := newReplicaOf(t, workloadConfig())
+			r.apply(labelNamespace("shop", fmt.Sprint(c.managed), ""), podOn("node-1", c.start), podOn("node-2", c.start))
+			requireRecord(r, scope.Mesh(), mesh.SettingsName, want)
+			r.apply(podOn("node-1", c.end))
+			requireRecord(r, scope.Mesh(), mesh.SettingsName, want)
+			r.apply(podOn("node-2", c.end))
+			want.ChangingNamespaces = nil
+			requireRecord(r, scope.Mesh(), mesh.SettingsName, want)
+		})
+	}
+}
+
 func TestSettingsListOnDemandNamespaces(t *testing.T) {
 	label := func(name, managed, mode string) object.Change {
 		c := labelNamespace(name, managed, "")

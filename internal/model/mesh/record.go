@@ -159,3 +159,16 @@ func (d *decoder) egress(path string, m *meshv1.Egress) *Egress {
 	e.Allow = slices.Compact(e.Allow)
 	return e
 }
+
+// IsChanging reports whether a running pod has yet to join or leave the mesh. A pod whose condition shows a
+// failure or a missing agent is not expected to do so soon.
+func IsChanging(w *meshv1.Workload) bool {
+	e := w.GetEnrollment()
+	switch {
+	case len(w.GetIps()) == 0 || w.GetTerminating():
+		return false
+	case w.GetExclusion() == "":
+		return e == nil
+	}
+	return e.GetMeshed() && e.GetReason() != ReasonUnconfirmed
+}

@@ -1,6 +1,7 @@
 // Package workload computes the records that tell agents which pods belong in the mesh: Settings and
 // Telemetry in the Mesh scope, and one Workload per pod in the scope of its node. A Workload includes
-// the sum of the policies that select the pod. A change to a pod recomputes only that pod's record.
+// the sum of the policies that select the pod. A change to a pod recomputes only that pod's record, and
+// Settings if it is the first or last pod of its namespace that has yet to join or leave.
 package workload
 
 import (
@@ -48,6 +49,9 @@ type Records struct {
 	managed  incremental.Group[none, string, mesh.HTTPMode] // the managed namespaces
 	settings *incremental.Collection[none, []resource.Name]
 
+	changingPods incremental.Group[string, string, none] // the pods that have yet to join or leave, by namespace and name
+	changing     incremental.Group[none, string, none]   // their namespaces
+
 	policy      *incremental.Collection[object.Key, podpolicy.Policy]
 	policies    incremental.Group[string, object.Key, podpolicy.Policy]   // by namespace
 	selected    incremental.Group[object.Key, string, report.SelectedPod] // by policy and pod name
@@ -67,6 +71,7 @@ func New(s *incremental.Graph, c Config) *Records {
 	r.unavailable = incremental.NewCollection(s, r.isUnavailable)
 	c.Namespaces.entries.Root(object.Namespace, incremental.NewCollection(s, r.publishTelemetry))
 	c.Namespaces.entries.Root(object.Pod, incremental.NewCollection(s, r.publishWorkload))
+	r.changingPods.PinKeys(incremental.NewCollection(s, r.listChanging))
 	r.settings = incremental.NewCollection(s, r.publishSettings)
 	r.settings.Pin(none{})
 	return r
@@ -88,7 +93,10 @@ func (r *Records) AffectedBy(c *incremental.Node, namespace string) []resource.N
 // of the Telemetry records.
 func (r *Records) publishSettings(c *incremental.Node, _ none) []resource.Name {
 	modes := r.managed.All(c, none{})
-	settings := &meshv1.Settings{ManagedNamespaces: slices.Sorted(maps.Keys(modes))}
+	settings := &meshv1.Settings{
+		ManagedNamespaces:  slices.Sorted(maps.Keys(modes)),
+		ChangingNamespaces: slices.Sorted(maps.Keys(r.changing.All(c, none{}))),
+	}
 	for _, namespace := range settings.GetManagedNamespaces() {
 		if modes[namespace] == mesh.HTTPOnDemand {
 			settings.OnDemandNamespaces = append(settings.OnDemandNamespaces, namespace)
@@ -99,6 +107,11 @@ func (r *Records) publishSettings(c *incremental.Node, _ none) []resource.Name {
 		names = append(names, resource.Name{TypeURL: telemetryType, Name: namespace})
 	}
 	return resource.SortNames(append(names, r.config.Layers.PublishCollector(c, scope.Mesh())...))
+}
+
+func (r *Records) listChanging(c *incremental.Node, namespace string) none {
+	r.changing.Put(c, none{}, namespace, none{})
+	return none{}
 }
 
 func (r *Records) publishTelemetry(c *incremental.Node, n key.Name) none {
@@ -137,6 +150,9 @@ func (r *Records) publishWorkload(c *incremental.Node, n key.Name) none {
 		r.restrict(c, pod, node, w, namespace)
 		if namespace.Exclusion == "" || w.GetEnrollment() != nil {
 			r.put(c, node, string(pod.UID), w, k)
+		}
+		if mesh.IsChanging(w) {
+			r.changingPods.Put(c, n.Namespace, n.Name, none{})
 		}
 	}
 	return none{}

@@ -239,13 +239,14 @@ func TestControllerServesAgents(t *testing.T) {
 	r.kubectl("", "create", "configmap", "-n", namespace, meshmodel.RemovalConfigMap)
 	record.Exclusion, record.KnowsRules = string(meshmodel.MeshRemoval), false
 	wantNode(record)
-	wantMesh(&meshv1.Settings{})
+	wantMesh(&meshv1.Settings{ChangingNamespaces: []string{"shop"}})
 	r.wantCode("enrolling during removal", agent.report(cart, true, meshmodel.ReasonEnrolled, ""), codes.FailedPrecondition)
 	r.wantCode("removing the condition", agent.report(cart, false, "", ""), codes.OK)
 	if got := r.jsonpath("pod", "shop", "cart", "{.status.conditions[*].type}"); got != "Ready" {
 		t.Errorf("conditions after removal: %q, want only Ready", got)
 	}
 	wantNode()
+	wantMesh(&meshv1.Settings{})
 
 	r.kubectl("", "delete", "configmap", "-n", namespace, meshmodel.RemovalConfigMap)
 	r.kubectl("", "delete", "pod", "-n", "shop", "cart", "--wait=false")
