@@ -41,6 +41,8 @@ const (
 	ReasonEnrolled = "Enrolled"
 	// ReasonEnrolledWhileRunning means that the pod ran outside the mesh before it was enrolled.
 	ReasonEnrolledWhileRunning = "EnrolledWhileRunning"
+	// ReasonStrictPending means that such a pod must refuse plaintext, but still accepts it while its callers join.
+	ReasonStrictPending = "StrictPending"
 )
 
 // ReasonUnconfirmed is the reason of Condition=Unknown: the pod was enrolled, but may now have a sandbox without rules.

@@ -114,6 +114,11 @@ func IsUnconfirmed(pod *corev1.Pod) bool {
 	return IsEnrolled(pod) && ConditionOf(pod).Status == corev1.ConditionUnknown
 }
 
+// IsStrictPending reports whether an enrolled pod still accepts the plaintext that it must refuse.
+func IsStrictPending(pod *corev1.Pod) bool {
+	return IsEnrolled(pod) && ConditionOf(pod).Reason == ReasonStrictPending
+}
+
 // IsAgentless reports whether a condition's reason means that the pod is outside the mesh for lack of an agent.
 func IsAgentless(reason string) bool { return reason == ReasonNoAgent || reason == ReasonAgentRemoved }
 

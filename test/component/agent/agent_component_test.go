@@ -48,7 +48,6 @@ type rig struct {
 func TestAgent(t *testing.T) {
 	c := newCluster(t)
 	r := &rig{node: newNode(t, c), cluster: c, stopServers: c.serve()}
-	r.config.Timing.Settle = 4 * time.Second // on a busy machine, client can join over a second after web, which must accept plaintext until then
 	r.client, r.web = r.newPod(), r.newPod()
 	r.serveClusterIP()
 	r.startAgent()
@@ -146,13 +145,15 @@ func strict(pod *netns.Pod) error {
 	return nil
 }
 
+const probeInterval = 5 * time.Millisecond
+
 // sustain repeats the probes until stop is called, and fails the test at the first error of each.
 func (r *rig) sustain(t *testing.T, probes ...func() error) (stop func()) {
 	var stops []func()
 	for i, probe := range probes {
 		var count atomic.Int64
 		end := start(t, func(ctx context.Context) error {
-			tick := time.NewTicker(5 * time.Millisecond)
+			tick := time.NewTicker(probeInterval)
 			defer tick.Stop()
 			for ; ctx.Err() == nil; <-tick.C {
 				if err := probe(); err != nil {

@@ -74,6 +74,7 @@ type cluster struct {
 	managed   bool
 	unready   bool                        // the Service's endpoint
 	pods      map[string]*meshv1.Workload // by name, which is also the UID and the ServiceAccount
+	lagging   map[string]*meshv1.Workload // outdated records that the agent gets instead, as on a slow node; nil for no record
 	extra     []*resource.Resource        // further resources of the Mesh scope
 	published map[scope.Scope][]*resource.Resource
 	warnings  []*discoveryv1.WarnWorkloadRequest
@@ -252,7 +253,6 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 		settings.ManagedNamespaces = []string{namespace}
 		add(scope.Mesh(), namespace, &meshv1.Telemetry{Namespace: namespace, AccessLogSuccessSampleRate: 100})
 	}
-	add(scope.Mesh(), mesh.SettingsName, settings)
 	port, ipv6Port := &meshv1.Port{Port: servicePort, Http: true}, &meshv1.Port{Port: servicePort, Http: true}
 	selectedBy := map[string]*meshv1.Port{"web": port, "single": ipv6Port, "dual": ipv6Port}
 	for _, name := range slices.Sorted(maps.Keys(c.pods)) {
@@ -260,8 +260,14 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 		if !c.managed {
 			w.Exclusion = string(mesh.NamespaceNotManaged)
 		}
-		if c.managed || w.GetEnrollment() != nil {
+		switch outdated, lags := c.lagging[name]; {
+		case outdated != nil:
+			add(node, name, outdated)
+		case !lags && (c.managed || w.GetEnrollment() != nil):
 			add(node, name, w)
+		}
+		if mesh.IsChanging(w) {
+			settings.ChangingNamespaces = []string{namespace}
 		}
 		for _, ip := range w.GetIps() {
 			identity := ""
@@ -276,6 +282,7 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 			}
 		}
 	}
+	add(scope.Mesh(), mesh.SettingsName, settings)
 	add(scope.Registry(), namespace+"/web", &meshv1.Service{
 		Namespace: namespace, Name: "web", Hostname: "web.shop.aether.internal", ClusterIps: []string{netns.NodeIP().String()},
 		HasSelector: true, Ports: []*meshv1.Port{port},

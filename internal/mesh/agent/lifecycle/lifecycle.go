@@ -48,6 +48,8 @@ func Phases() []Phase {
 type Timing struct {
 	// Settle is how long other nodes get to act on a change that this node has seen. Default 5s.
 	Settle time.Duration
+	// SettleLimit replaces Settle while other pods of the namespace have yet to join or leave. Default 30s.
+	SettleLimit time.Duration
 	// Missing is how long a running pod may lack a network namespace before that is reported. A pod
 	// that has just stopped looks the same until the kubelet updates its status. It is also how long
 	// a Pending pod may lack an SVID from SPIRE, because a new entry can take 10s to arrive. It must
@@ -60,7 +62,15 @@ type Timing struct {
 // PortWait returns Port or its default.
 func (t Timing) PortWait() time.Duration { return cmp.Or(t.Port, time.Minute) }
 
-func (t Timing) settle() time.Duration  { return cmp.Or(t.Settle, 5*time.Second) }
+// settle returns how long a pod waits for its peers. Both durations count from the same moment, so further
+// pods that join or leave cannot extend the wait. A withdrawn pod's agent cannot serve it for longer.
+func (t Timing) settle(f Facts) time.Duration {
+	if f.NamespaceChanging && f.Withdrawal == (Condition{}) {
+		return cmp.Or(t.SettleLimit, 30*time.Second)
+	}
+	return cmp.Or(t.Settle, 5*time.Second)
+}
+
 func (t Timing) missing() time.Duration { return cmp.Or(t.Missing, 20*time.Second) }
 
 // Membership is whether a pod belongs in the mesh.
@@ -132,6 +142,8 @@ type Facts struct {
 	// Withdrawal is the condition of a pod that belongs in the mesh, but that the agent has Excluded because
 	// it cannot serve it. It is zero for any other pod.
 	Withdrawal Condition
+	// NamespaceChanging means that a running pod of the namespace, on any node, has yet to join or leave.
+	NamespaceChanging bool
 
 	Sandbox       string // the sandbox's ID
 	SearchError   string // why the pod's network namespace was not found
@@ -180,6 +192,16 @@ func Discovered(now time.Time) State { return State{Phase: Pending, Since: now, 
 // Deleted returns the state of a pod without a sandbox.
 func Deleted(now time.Time) State { return State{Phase: Absent, Since: now} }
 
+// Resumed returns the state in which to continue when this process starts to write the pod's rules. meshed is
+// from the pod's condition. Another process may have made an enrolled pod strict, so its wait ends.
+func (s State) Resumed(meshed bool) State {
+	listed := s.Phase == Enrolled && !s.Seen.IsZero()
+	if listed || meshed && !s.IsLeaving() {
+		s.Settled = true
+	}
+	return s
+}
+
 // Next returns the state after at most one transition, and the time at which it changes without new
 // facts, if any. The caller must apply the new state's Want and observe again before it advances further.
 func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
@@ -202,13 +224,13 @@ func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
 	var due time.Time
 	switch {
 	case s.Phase == Lingering:
-		due = s.Since.Add(t.settle())
+		due = s.Since.Add(t.settle(f))
 	case s.Phase == Absent:
 		s.Seen, due = timer(s.Seen, f.Membership == Member && f.Running, t.missing(), now)
 	case s.Phase == Pending:
 		s.Seen, due = timer(s.Seen, f.Membership == Member && f.SVIDFailure.Reason != "", t.missing(), now)
 	case s.Phase == Enrolled && !s.Settled:
-		s.Seen, due = timer(s.Seen, f.Peer, t.settle(), now)
+		s.Seen, due = timer(s.Seen, f.Peer, t.settle(f), now)
 		s.Settled = !due.IsZero() && !now.Before(due)
 	}
 	if !due.After(now) {
@@ -273,7 +295,7 @@ func (s State) leave(f Facts, t Timing, now time.Time) Phase {
 	switch {
 	case s.Phase == Unenrolling && s.rulesApplied(f) && f.Condition == f.Withdrawal && !f.Peer:
 		return Lingering
-	case s.Phase == Lingering && now.Sub(s.Since) >= t.settle():
+	case s.Phase == Lingering && now.Sub(s.Since) >= t.settle(f):
 		return Releasing
 	case s.Phase == Releasing && s.rulesApplied(f):
 		return Draining

@@ -34,10 +34,17 @@ type step struct {
 	timer     bool
 }
 
+func (s step) when(after time.Duration, change func(*Facts)) step {
+	s.after, s.change = after, change
+	return s
+}
+
 func applied(r *Rules) func(*Facts) { return func(f *Facts) { f.Rules = r } }
 func exclude(f *Facts)              { f.Membership = Excluded }
 func include(f *Facts)              { f.Membership = Member }
 func listen(f *Facts)               { f.Listening = true }
+
+func changing(is bool) func(*Facts) { return func(f *Facts) { f.NamespaceChanging = is } }
 
 func reject(f *Facts) { f.SVID, f.SVIDFailure = false, SVIDFailure{Reason: "NoEntry", Rejected: true} }
 
@@ -57,6 +64,14 @@ func TestLifecycle(t *testing.T) {
 	inherited := ready
 	inherited.Condition = enrolled
 	settled := State{Phase: Enrolled, AtStart: true, Settled: true}
+	joined := ready
+	joined.Rules, joined.Condition, joined.Peer, joined.NamespaceChanging = permissive, strictPending(""), true, true
+	leaving := Facts{Membership: Excluded, Rules: permissive, NamespaceChanging: true}
+	waits := step{phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonStrictPending, timer: true}
+	turnsStrict := step{phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonStrictPending}
+	isStrict := step{phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolledWhileRunning}
+	lingers := step{phase: Lingering, listeners: AllListeners, rules: permissive, condition: "-", timer: true}
+	releases := step{phase: Releasing, listeners: AllListeners, rules: empty, condition: "-"}
 	for name, c := range map[string]struct {
 		state State
 		facts Facts
@@ -121,11 +136,56 @@ func TestLifecycle(t *testing.T) {
 		"a running pod becomes strict only after its peers have switched": {Found(start), ready, []step{
 			{phase: Starting, listeners: AllListeners},
 			{change: listen, phase: Capturing, listeners: AllListeners, rules: permissive},
-			{change: applied(permissive), phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonEnrolledWhileRunning},
-			{after: time.Hour, phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonEnrolledWhileRunning},
-			{change: func(f *Facts) { f.Peer = true }, phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonEnrolledWhileRunning, timer: true},
+			{change: applied(permissive), phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonStrictPending},
+			{after: time.Hour, phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonStrictPending},
+			{change: func(f *Facts) { f.Peer = true }, phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonStrictPending, timer: true},
 			{after: 5 * time.Second, phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolledWhileRunning},
 		}},
+		"a running pod waits for its namespace, and then stays strict": {State{Phase: Enrolled}, joined, []step{
+			waits,
+			waits.when(10*time.Second, nil),
+			turnsStrict.when(0, changing(false)),
+			turnsStrict.when(0, changing(true)),
+			isStrict.when(0, applied(strict)),
+		}},
+		"a namespace that joins in time adds no delay": {State{Phase: Enrolled}, joined, []step{
+			waits,
+			waits.when(4*time.Second, changing(false)),
+			turnsStrict.when(time.Second, nil),
+		}},
+		"further pods do not extend the limit": {State{Phase: Enrolled}, joined, []step{
+			waits,
+			waits.when(2*time.Second, changing(false)),
+			waits.when(2*time.Second, changing(true)),
+			waits.when(25*time.Second, nil),
+			turnsStrict.when(time.Second, nil),
+		}},
+		"only a strict pod reports its wait": {State{Phase: Enrolled}, Facts{Membership: Member, Peer: true}, []step{
+			{phase: Enrolled, listeners: AllListeners, rules: permissive, condition: ReasonEnrolledWhileRunning, timer: true},
+			waits.when(0, func(f *Facts) { f.Strict = true }),
+		}},
+		"a restart ends the wait": {State{Phase: Enrolled, Seen: start}.Resumed(false), joined, []step{
+			turnsStrict,
+		}},
+		"a restart before the pod has its condition keeps the wait": {State{Phase: Enrolled}.Resumed(false), joined, []step{waits}},
+		"an agent that lags behind the previous owner keeps the pod strict": {State{Phase: Starting}.Resumed(true), joined, []step{
+			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict},
+		}},
+		"a waiting pod that rejoins is not unconfirmed": {State{Phase: Unenrolling, Unannounced: true}, joined, []step{
+			{phase: Starting, listeners: AllListeners},
+		}},
+		"a leaving pod waits for its namespace": {State{Phase: Lingering, Since: start}, leaving, []step{
+			lingers.when(10*time.Second, nil),
+			releases.when(0, changing(false)),
+		}},
+		"a leaving pod waits until the limit": {State{Phase: Lingering, Since: start}, leaving, []step{
+			lingers.when(29*time.Second, nil),
+			releases.when(time.Second, nil),
+		}},
+		"a pod that loses its agent does not wait for its namespace": {State{Phase: Lingering, Since: start}, leaving, []step{{
+			change: func(f *Facts) { f.Withdrawal.Reason = ReasonAgentRemoved }, after: 5 * time.Second,
+			phase: Releasing, listeners: AllListeners, rules: empty, condition: ReasonAgentRemoved,
+		}}},
 		"a new agent keeps an enrolled pod strict, even if Envoy fails": {Found(start), inherited, []step{
 			{change: func(f *Facts) { f.ListenerError = "cannot bind" }, phase: Starting, listeners: AllListeners},
 			{change: listen, phase: Capturing, listeners: AllListeners, rules: strict},

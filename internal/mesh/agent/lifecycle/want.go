@@ -11,6 +11,7 @@ import (
 const (
 	ReasonEnrolled             = mesh.ReasonEnrolled
 	ReasonEnrolledWhileRunning = mesh.ReasonEnrolledWhileRunning
+	ReasonStrictPending        = mesh.ReasonStrictPending
 	ReasonNamespaceNotFound    = "NetworkNamespaceNotFound"
 	ReasonListenerRejected     = "ListenerRejected"
 	ReasonCaptureFailed        = "CaptureFailed"
@@ -88,6 +89,8 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 		return &f.Withdrawal
 	case s.Phase == Enrolled && s.AtStart:
 		return &Condition{Meshed: true, Reason: ReasonEnrolled}
+	case s.Phase == Enrolled && s.isStrictPending(f):
+		return new(strictPending(f.Sandbox))
 	case s.Phase == Enrolled:
 		return new(enrolledWhileRunning(f.Sandbox))
 	case s.Phase == Absent && s.overdue(t, now):
@@ -95,7 +98,7 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 			clip(cmp.Or(f.SearchError, "the pod's sandbox was deleted"))}
 	case s.Phase == Blocked && s.rulesApplied(f) && f.SVIDFailure.Rejected:
 		return &Condition{Reason: f.SVIDFailure.Reason, Message: "The pod cannot start, call meshed pods or be called: " + clip(f.SVIDFailure.Message)}
-	case f.Condition.Meshed && s.Unannounced && f.Condition != enrolledWhileRunning(f.Sandbox): // it describes an earlier sandbox
+	case f.Condition.Meshed && s.Unannounced && !f.Condition.names(f.Sandbox): // it describes an earlier sandbox
 		return &Condition{Meshed: true, Reason: mesh.ReasonUnconfirmed, Message: "The pod restarted without the CNI plugin. " +
 			"Strict mode and AccessPolicies do NOT protect it until the agent has enrolled it. If this lasts, check the node's agent pod."}
 	case f.Condition.Meshed:
@@ -113,6 +116,21 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 // enrolledWhileRunning names the sandbox, because the controller records an Event only if the condition changes.
 func enrolledWhileRunning(sandbox string) Condition {
 	return Condition{Meshed: true, Reason: ReasonEnrolledWhileRunning, Message: "Connections that were open before the enrollment of sandbox " + sandbox + " stay outside the mesh."}
+}
+
+func strictPending(sandbox string) Condition {
+	message := "Sandbox " + sandbox + " accepts plaintext from any client while its callers switch to mutual TLS."
+	return Condition{Meshed: true, Reason: ReasonStrictPending, Message: message}
+}
+
+// names reports whether the condition was written for a sandbox that joined while running.
+func (c Condition) names(sandbox string) bool {
+	return c == enrolledWhileRunning(sandbox) || c == strictPending(sandbox)
+}
+
+// isStrictPending reports whether strict mode is delayed. The delay ends once the rules are written.
+func (s State) isStrictPending(f Facts) bool {
+	return f.Strict && (!s.Settled || f.Condition.Reason == ReasonStrictPending && !s.rulesApplied(f))
 }
 
 // clip limits an error in a condition's message to 400 characters.

@@ -21,7 +21,7 @@ import (
 const (
 	// followInterval is the time between reads of the sandbox files while another agent owns the node.
 	followInterval = 250 * time.Millisecond
-	// leaveTime is how long a leaving pod may still use mutual TLS. A successor cannot get its SVID.
+	// leaveTime is how long a leaving pod can delay a handover to use mutual TLS. A successor cannot get its SVID.
 	leaveTime = 15 * time.Second
 )
 
@@ -81,6 +81,9 @@ func (r *Reconciler) follow(ctx context.Context, now time.Time) time.Time {
 		if err := r.c.Sandboxes.Delete(id); err != nil {
 			r.c.Log.Warn("cannot delete the file of a deleted sandbox", logkey.Error, err)
 		}
+	}
+	for uid, p := range r.pods {
+		p.State = p.State.Resumed(r.workloads[uid].GetEnrollment().GetMeshed())
 	}
 	o.terms++
 	o.term = o.terms

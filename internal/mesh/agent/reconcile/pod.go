@@ -164,6 +164,7 @@ func (r *Reconciler) membership(p *pod) lifecycle.Membership {
 // observe collects a pod's facts. cause explains why its current step has not finished, if that is known.
 func (r *Reconciler) observe(p *pod, enrolled map[string]bool, now time.Time) (f lifecycle.Facts, cause string) {
 	f = lifecycle.Facts{Membership: r.membership(p), Strict: p.Strict, Peer: enrolled[p.uid], Sandbox: p.SandboxID, SearchError: p.searchError}
+	f.NamespaceChanging = slices.Contains(r.changing, p.Namespace)
 	var conditionErr error
 	if w := r.workloads[p.uid]; w != nil {
 		if f.Membership == lifecycle.Excluded && w.GetExclusion() == "" {

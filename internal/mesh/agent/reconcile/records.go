@@ -40,6 +40,7 @@ type records struct {
 	managed      []string  // sorted
 	managedDue   time.Time // when to write the list for the plugin; zero if it is up to date
 	managedError error
+	changing     []string // the namespaces with pods that have yet to join or leave
 	builtInRoots svid.Bundle
 	roots        svid.Bundle                   // in the plan
 	rootsError   error                         // why the plan has no roots
@@ -106,6 +107,7 @@ func (r *Reconciler) setMeshRecord(name resource.Name, res *resource.Resource) e
 			return err
 		}
 		r.managed, r.managedDue = slices.Sorted(slices.Values(s.GetManagedNamespaces())), time.Unix(1, 0)
+		r.changing = s.GetChangingNamespaces()
 	case name.TypeURL == trustType:
 		return r.setRoots(res)
 	}
