@@ -135,3 +135,31 @@ func TestTraceInTheMeshOfACluster(t *testing.T) {
 		}
 	}
 }
+
+func TestTraceDoubtsAPodThatIsNotYetStrict(t *testing.T) {
+	const pod = `{"metadata":{"name":"a","namespace":"shop","labels":{"app":"cart"}},
+		"status":{"conditions":[{"type":"aether.io/Meshed","status":"True","reason":%q}]}}`
+	for reason, want := range map[string]trace.Verdict{"EnrolledWhileRunning": trace.Denied, "StrictPending": trace.Unknown} {
+		kubeconfig := apiServer(t, map[string][]string{
+			"/api/v1/namespaces": {
+				`{"metadata":{"name":"shop","labels":{"aether.io/managed":"true","aether.io/mtls":"strict"}}}`, `{"metadata":{"name":"plain"}}`,
+			},
+			"/api/v1/services": {`{"metadata":{"name":"cart","namespace":"shop"},
+				"spec":{"clusterIP":"10.96.0.5","selector":{"app":"cart"},"ports":[{"port":80}]}}`},
+			"/api/v1/namespaces/shop/pods":                  {fmt.Sprintf(pod, reason)},
+			"/api/v1/namespaces/plain/pods":                 nil,
+			"/api/v1/namespaces/aether-system/pods":         {`{"spec":{"containers":[{"args":["--mesh-enabled"]}]}}`},
+			"/apis/config.aether.io/v1/accesspolicies":      nil,
+			"/apis/gateway.networking.k8s.io/v1/httproutes": nil,
+			"/apis/gateway.networking.k8s.io/v1/grpcroutes": nil,
+		})
+		out, _, err := execute(t, "", "trace", "http://10.96.0.5/", "--from", "sa/plain/default", "-o", "json", "--kubeconfig", kubeconfig)
+		var r trace.Result
+		if err == nil {
+			err = json.Unmarshal([]byte(out[max(strings.Index(out, "{"), 0):]), &r)
+		}
+		if err != nil || r.Verdict != want {
+			t.Errorf("%s: got %s and the error %v, want %s:\n%s", reason, r.Verdict, err, want, out)
+		}
+	}
+}

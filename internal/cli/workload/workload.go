@@ -138,6 +138,8 @@ func (v meshView) describe(p *corev1.Pod) Pod {
 	switch labels, known := v.labels[p.Namespace]; {
 	case mesh.IsUnconfirmed(p):
 		w.MTLS = "unknown"
+	case mesh.IsStrictPending(p):
+		w.MTLS = mesh.MTLSPermissive
 	case access.Rules != nil && why == "":
 		w.MTLS = mesh.MTLSStrict
 	case !known:
@@ -158,6 +160,8 @@ func (v meshView) describe(p *corev1.Pod) Pod {
 		w.Reason, w.Message = reasonNoAgent, "the pod's mesh connections may fail, because "+v.noAgent(p)
 	case why != "":
 		w.Reason, w.Message = "Leaving", "the pod no longer belongs in the mesh ("+why+") and is about to leave it"
+	case mesh.IsStrictPending(p):
+		w.Reason, w.Message = mesh.ReasonStrictPending, "the pod accepts plaintext from any client while its callers switch to mutual TLS"
 	}
 	return w
 }

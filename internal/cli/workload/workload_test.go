@@ -47,6 +47,10 @@ func TestWorkloadReasons(t *testing.T) {
 			v.labels["shop"][mesh.MTLSLabel] = "strict"
 			p.Status.Conditions = []corev1.PodCondition{{Type: mesh.Condition, Status: corev1.ConditionUnknown, Message: "rebooted"}}
 		}, "unknown NoReadyAgent: rebooted"},
+		"a pod that waits for its callers is not strict": {true, func(v view, p pod) {
+			v.labels["shop"][mesh.MTLSLabel] = "strict"
+			p.Status.Conditions[0].Reason = mesh.ReasonStrictPending
+		}, "permissive StrictPending: the pod accepts plaintext"},
 		"the agent was removed": {false, func(v view, p pod) {
 			clear(v.readyAgents)
 			p.Status.Conditions = []corev1.PodCondition{{Type: mesh.Condition, Status: corev1.ConditionFalse, Reason: mesh.ReasonAgentRemoved, Message: "selector"}}

@@ -77,6 +77,9 @@ func (a *attempt) decideAccess(in delivery, p pod, port uint32) {
 	sum := podpolicy.SumAccess(s.list, byDefault.value, a.installation.trustDomain())
 	if in.plaintext != "" {
 		a.decidePlaintext(&d, in.plaintext, s, sum, byDefault)
+		if a.in.Config.Live && mesh.IsStrictPending(p.Pod) {
+			d.doubt("the destination has just joined the mesh, and accepts plaintext while its callers join")
+		}
 	} else {
 		if d.Ruling = a.accessRuling(s.enforced(), sum.Rules, in.call, sum.ByDefault, byDefault); sum.Audit != nil {
 			audited := s
