@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -58,8 +58,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -89,8 +89,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -125,8 +125,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -155,8 +155,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -178,8 +178,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -201,8 +201,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -225,8 +225,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -240,8 +240,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -255,8 +255,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -270,8 +270,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -287,8 +287,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -316,7 +316,7 @@ data:
         - name: registry
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.3.0"
+          image: "aether.io/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -474,8 +474,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -562,8 +562,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -617,8 +617,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -641,8 +641,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -657,8 +657,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -672,8 +672,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -688,8 +688,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -704,8 +704,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -722,8 +722,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -765,8 +765,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -787,8 +787,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -804,8 +804,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -821,8 +821,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -838,8 +838,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -856,8 +856,8 @@ metadata:
   name: aether-registrar:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -873,8 +873,8 @@ metadata:
   name: aether-registrar:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -890,8 +890,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -913,8 +913,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -934,8 +934,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -955,8 +955,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1235,8 +1235,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1290,7 +1290,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.3.0"
+          image: "aether.io/aether-controller:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -1391,8 +1391,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1528,8 +1528,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1574,7 +1574,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.3.0"
+          image: "aether.io/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1731,8 +1731,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1769,8 +1769,8 @@ kind: GatewayClass
 metadata:
   name: coxswain
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1786,8 +1786,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1809,8 +1809,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 automountServiceAccountToken: false
 ---
 # Source: aether/templates/mesh-removal.yaml
@@ -1827,8 +1827,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -1851,8 +1851,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 rules:
   # Find the nodes that may fail to run a cleanup pod.
   - apiGroups: [""]
@@ -1873,8 +1873,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal-nodes:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1894,8 +1894,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -1933,8 +1933,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-mesh-removal}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1954,8 +1954,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1975,8 +1975,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1992,8 +1992,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.3.0
-    helm.sh/chart: aether-0.3.0
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/chart: aether-0.4.0
   annotations:
     helm.sh/hook: pre-delete
     # A failed Job stays, because its log names the problem.

@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -52,8 +52,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -79,8 +79,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -111,8 +111,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -137,8 +137,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -160,8 +160,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -183,8 +183,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -207,8 +207,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -222,8 +222,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -237,8 +237,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -252,8 +252,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -268,8 +268,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -288,8 +288,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -315,7 +315,7 @@ data:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.3.0"
+          image: "aether.io/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -461,8 +461,8 @@ metadata:
   name: aether-registrar-imports
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -475,8 +475,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -597,8 +597,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-etcd:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -612,8 +612,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -636,8 +636,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -651,8 +651,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -667,8 +667,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-etcd:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -684,8 +684,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -700,8 +700,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -718,8 +718,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -760,8 +760,8 @@ metadata:
   name: aether-registrar-etcd
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -776,8 +776,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -794,8 +794,8 @@ metadata:
   name: aether-registrar-etcd
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -811,8 +811,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -834,8 +834,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -855,8 +855,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -876,8 +876,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -937,7 +937,7 @@ spec:
       priorityClassName: system-node-critical
       initContainers:
         - name: aether-agent
-          image: "aether.io/aether-agent:0.3.0"
+          image: "aether.io/aether-agent:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1139,8 +1139,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1186,7 +1186,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.3.0"
+          image: "aether.io/aether-controller:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -1275,8 +1275,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1318,7 +1318,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-registrar
-          image: "aether.io/aether-registrar:0.3.0"
+          image: "aether.io/aether-registrar:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --pod-name=$(POD_NAME)
@@ -1392,8 +1392,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1436,7 +1436,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.3.0"
+          image: "aether.io/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1580,8 +1580,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1614,8 +1614,8 @@ kind: GatewayClass
 metadata:
   name: coxswain
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1631,8 +1631,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether

@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -29,8 +29,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -53,8 +53,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -68,8 +68,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -85,8 +85,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -112,7 +112,7 @@ data:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.3.0"
+          image: "aether.io/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -257,8 +257,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -341,8 +341,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -392,8 +392,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -410,8 +410,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -448,8 +448,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -470,8 +470,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -487,8 +487,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: billing
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -504,8 +504,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -521,8 +521,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -538,8 +538,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -556,8 +556,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -579,8 +579,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -600,8 +600,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -647,7 +647,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.3.0"
+          image: "aether.io/aether-controller:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -728,8 +728,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -772,7 +772,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.3.0"
+          image: "aether.io/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -916,8 +916,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -954,8 +954,8 @@ kind: GatewayClass
 metadata:
   name: shops
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -971,8 +971,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.3.0
-    app.kubernetes.io/version: "0.3.0"
+    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
