@@ -22,6 +22,7 @@ import (
 
 	"aether.io/aether/test/framework/console"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/outside"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -102,7 +103,7 @@ func repeat(t *testing.T, q request, interval time.Duration, failing float64) {
 func TestPodsConsole(t *testing.T) {
 	r := rig{newRig(t).NewNamespaceNamed("shop")}
 	r.label(managed)
-	startOutside(t)
+	outside.Start(t)
 	r.Gateway("edge", "shop.example.com", "storefront")
 	r.Apply(shopManifests)
 	r.Deploy(app{Name: "storefront", Node: clientNode}, app{Name: "cart", Node: serverNode}, app{Name: "orders", Node: clientNode}, app{Name: "reports", Node: serverNode})
@@ -114,7 +115,7 @@ func TestPodsConsole(t *testing.T) {
 	repeat(t, request{address: edge, host: "shop.example.com", path: "/cart/items/ID"}, 300*time.Millisecond, 0)
 	repeat(t, request{dial: storefront, address: r.ServiceAddress("cart", "80"), host: "cart", path: "/items/ID"}, 120*time.Millisecond, 0.1)
 	repeat(t, request{dial: cart, address: orders, host: "orders", path: "/orders/ID"}, 250*time.Millisecond, 0)
-	repeat(t, request{dial: resolving(cart), address: "api.outside.test:80"}, 500*time.Millisecond, 0)
+	repeat(t, request{dial: outside.Resolving(cart), address: "api.outside.test:80"}, 500*time.Millisecond, 0)
 	repeat(t, request{dial: r.from("reports"), address: orders, host: "orders", path: "/export"}, 500*time.Millisecond, 0)
 
 	w := console.Open(t, address)

@@ -10,32 +10,32 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/test/cluster/network"
+	"aether.io/aether/test/framework/outside"
 	"aether.io/aether/test/framework/traffic"
 )
 
 // The test follows docs/guides/mesh-lockdown.md under traffic.
 func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
-	r, ca := newRig(t, managed), startOutside(t)
+	r, ca := newRig(t, managed), outside.Start(t).Pool()
 	r.Gateway("edge", "shop.example.com", "server")
 	r.Deploy(app{Name: "server", Node: clientNode, MilliCPU: 100}, app{Name: "front", Node: clientNode}, app{Name: "backup", Node: serverNode},
 		app{Name: "legacy", Node: serverNode, Labels: mesh.ManagedLabel + `: "false"`})
-	front, backup, outside := r.from("front"), r.from("backup"), resolving(r.from("front"))
+	front, backup, byName := r.from("front"), r.from("backup"), outside.Resolving(r.from("front"))
 	web, greeting := r.ServiceAddress("server", "80"), r.ServiceAddress("server", "90")
 	r.awaitCaller(front, web, r.identity("front"))
 	r.awaitCaller(backup, web, r.identity("backup"))
 
 	const api = "api.outside.test"
-	pooled, pooledOutside := r.open(backup, greeting), r.open(outside, api+":3306")
+	pooled, pooledOutside := r.open(backup, greeting), r.open(byName, api+":3306")
 	var flows []*traffic.Flow
 	for _, c := range []traffic.Config{
 		{Dial: front, Address: web, Host: "server", Kinds: append([]traffic.Kind{traffic.Once, traffic.GRPC}, traffic.Kinds...)},
 		{Dial: front, Address: net.JoinHostPort(r.podIP("server"), "8080"), Kinds: []traffic.Kind{traffic.Once}},
 		{Dial: backup, Address: greeting, Kinds: []traffic.Kind{traffic.TCP}},
 		{Address: r.awaitGateway("edge"), Host: "shop.example.com", Kinds: []traffic.Kind{traffic.Once}},
-		{Dial: outside, Address: api + ":80", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
-		{Dial: withTLS(outside, ca, api), Address: api + ":443", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
-		{Dial: outside, Address: api + ":3306", Kinds: []traffic.Kind{traffic.TCP}},
+		{Dial: byName, Address: api + ":80", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
+		{Dial: traffic.WithTLS(byName, ca, api), Address: api + ":443", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
+		{Dial: byName, Address: api + ":3306", Kinds: []traffic.Kind{traffic.TCP}},
 	} {
 		c.Interval = requestTimeout / 100
 		flows = append(flows, traffic.StartWith(t, c))
@@ -58,7 +58,7 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 
 	// In audit mode, new calls succeed and are counted.
 	newCaller, newPath := request{dial: backup, address: web}, request{dial: front, address: web, path: "/admin"}
-	newHost := request{dial: withTLS(outside, ca, "other.outside.test"), address: "other.outside.test:443"}
+	newHost := request{dial: traffic.WithTLS(byName, ca, "other.outside.test"), address: "other.outside.test:443"}
 	for _, q := range []request{newCaller, newPath, newHost} {
 		if _, _, err := q.send(t.Context()); err != nil {
 			t.Errorf("audit mode breaks a request to %s%s: %v", q.address, q.path, err)
@@ -77,7 +77,7 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 	}
 	r.awaitDenial(newCaller, r.identity("backup"))
 	r.awaitDenial(newPath, "with this request")
-	r.awaitDenial(request{dial: outside, address: "other.outside.test:80"}, "other.outside.test")
+	r.awaitDenial(request{dial: byName, address: "other.outside.test:80"}, "other.outside.test")
 	r.awaitRefusal(r.from("legacy"), web)
 	if _, _, err := newHost.send(t.Context()); err == nil {
 		t.Error("a new outside host is reached")
@@ -85,8 +85,11 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 	r.awaitMetric("aether_egress_denied_total", r.pod("front"), "other.outside.test")
 
 	// A forged name leads to the host that has the name, whatever address the client dials.
-	other := network.IPv4.NodeAddress(outsideHosts["other.outside.test"]).String()
-	for _, q := range []request{{dial: withTLS(front, ca, api), address: other + ":443"}, {dial: front, address: other + ":80", host: api}} {
+	other := outside.IP("other.outside.test")
+	for _, q := range []request{
+		{dial: traffic.WithTLS(front, ca, api), address: other + ":443"},
+		{dial: front, address: other + ":80", host: api},
+	} {
 		if seen, _, err := q.send(t.Context()); err != nil || seen.Backend != api {
 			t.Errorf("a request for %s at %s reaches %q; error %v", api, q.address, seen.Backend, err)
 		}

@@ -1,6 +1,5 @@
-//go:build cluster
-
-package mesh_test
+// Package outside runs servers that the pods of the test cluster reach as destinations outside the cluster. It needs root.
+package outside
 
 import (
 	"context"
@@ -24,14 +23,17 @@ import (
 
 // The cluster's DNS forwards the zone outside.test to the first of these hosts. Each takes the place of a node
 // that the cluster does not have.
-var outsideHosts = map[string]network.Node{"api.outside.test": network.MaxNodes, "other.outside.test": network.MaxNodes - 1}
+var hosts = map[string]network.Node{"api.outside.test": network.MaxNodes, "other.outside.test": network.MaxNodes - 1}
 
-// startOutside starts the outside hosts, each in its own network namespace. They serve HTTP on port 80, HTTPS
+// IP returns the address of api.outside.test or other.outside.test.
+func IP(name string) string { return network.IPv4.NodeAddress(hosts[name]).String() }
+
+// Start starts the outside hosts, each in its own network namespace. They serve HTTP on port 80, HTTPS
 // on 443, and a server-first protocol on 3306. It returns the CA of their certificates.
-func startOutside(t *testing.T) *keypair.Pair {
+func Start(t *testing.T) *keypair.Pair {
 	t.Helper()
 	ca, spaces := keypair.Authority(t, "outside", nil), map[network.Node]netns.Namespace{}
-	for name, node := range outsideHosts {
+	for name, node := range hosts {
 		spaces[node] = newHost(t, node)
 		certificate := keypair.New(t, &x509.Certificate{DNSNames: []string{name}}, ca).TLS()
 		must.NoError(t, spaces[node].Do(func() error {
@@ -56,8 +58,8 @@ func startOutside(t *testing.T) *keypair.Pair {
 		return err
 	}))
 	zone := nameserver.Serve(t, conn)
-	for name, node := range outsideHosts {
-		zone.Set(name, network.IPv4.NodeAddress(node).String())
+	for name := range hosts {
+		zone.Set(name, IP(name))
 	}
 	return ca
 }
@@ -85,8 +87,8 @@ func greet(l net.Listener, name string) {
 	}
 }
 
-// resolving returns a dialer that looks names up through the cluster's DNS, from inside the pod.
-func resolving(dial traffic.Dial) traffic.Dial {
+// Resolving returns a dialer that looks names up through the cluster's DNS, from inside the pod.
+func Resolving(dial traffic.Dial) traffic.Dial {
 	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, protocol, _ string) (net.Conn, error) {
 		return dial(ctx, protocol, netip.AddrPortFrom(network.IPv4.DNS, 53).String())
 	}}
@@ -97,16 +99,5 @@ func resolving(dial traffic.Dial) traffic.Dial {
 			return nil, err
 		}
 		return dial(ctx, protocol, net.JoinHostPort(ips[0].String(), port))
-	}
-}
-
-// withTLS returns a dialer whose connections verify a server name.
-func withTLS(dial traffic.Dial, ca *keypair.Pair, name string) traffic.Dial {
-	return func(ctx context.Context, protocol, address string) (net.Conn, error) {
-		conn, err := dial(ctx, protocol, address)
-		if err != nil {
-			return nil, err
-		}
-		return tls.Client(conn, &tls.Config{RootCAs: ca.Pool(), ServerName: name}), nil
 	}
 }
