@@ -11,14 +11,17 @@ import (
 
 // Browser returns a client that keeps cookies and follows redirects. It passes requests for the issuer to it, and
 // sends all others in plaintext to a local port, as a load balancer that ends TLS would.
-func (i *Issuer) Browser(port int) *http.Client {
+func (i *Issuer) Browser(port int) *http.Client { return i.BrowserAt(fmt.Sprint("127.0.0.1:", port)) }
+
+// BrowserAt is like [Issuer.Browser], for a Gateway at any host:port.
+func (i *Issuer) BrowserAt(address string) *http.Client {
 	jar, _ := cookiejar.New(nil) // never fails
-	return &http.Client{Jar: jar, Timeout: time.Minute, Transport: network{i, port, &http.Transport{DisableKeepAlives: true}}}
+	return &http.Client{Jar: jar, Timeout: time.Minute, Transport: network{i, address, &http.Transport{DisableKeepAlives: true}}}
 }
 
 type network struct {
 	issuer  *Issuer
-	port    int
+	address string
 	gateway http.RoundTripper
 }
 
@@ -29,7 +32,7 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 		return w.Result(), nil
 	}
 	plain := r.Clone(r.Context())
-	plain.Host, plain.URL.Scheme, plain.URL.Host = r.URL.Host, "http", fmt.Sprint("127.0.0.1:", n.port)
+	plain.Host, plain.URL.Scheme, plain.URL.Host = r.URL.Host, "http", n.address
 	plain.Header.Set("X-Forwarded-Proto", cmp.Or(r.Header.Get("X-Forwarded-Proto"), r.URL.Scheme))
 	return n.gateway.RoundTrip(plain)
 }

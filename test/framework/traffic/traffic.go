@@ -86,6 +86,7 @@ type Config struct {
 	Dial     Dial          // default: connect from this process
 	Address  string        // host:port
 	Host     string        // the HTTP Host header
+	Header   http.Header   // further headers; WebSocket and GRPC do not send them
 	Kinds    []Kind        // default [Kinds]
 	Interval time.Duration // minimum interval between a client's requests; default 20 ms
 }
@@ -94,7 +95,7 @@ func (c Config) client(k Kind) client {
 	if c.Dial == nil {
 		c.Dial = (&net.Dialer{}).DialContext
 	}
-	return client{kind: k, dial: c.Dial, address: c.Address, host: c.Host}
+	return client{kind: k, dial: c.Dial, address: c.Address, host: c.Host, header: c.Header}
 }
 
 // Send performs one request of a kind on a new connection.
@@ -202,6 +203,7 @@ type client struct {
 	kind          Kind
 	dial          Dial
 	address, host string
+	header        http.Header
 	http          *http.Client
 	grpc          *grpc.ClientConn
 }
@@ -245,6 +247,7 @@ func (c *client) send(ctx context.Context) error {
 		return err
 	}
 	req.Host = c.host
+	maps.Copy(req.Header, c.header)
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return err
