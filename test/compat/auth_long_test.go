@@ -1,4 +1,4 @@
-//go:build component
+//go:build component && long
 
 package compat_test
 
@@ -8,8 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os/exec"
-	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -32,19 +30,9 @@ spec:
   clientIP: {allow: [192.0.2.0/24]}
 `
 
-// install copies programs to the directory bin, also while they run.
-func install(t *testing.T, bin, from string, names ...string) {
-	t.Helper()
-	for _, name := range names {
-		if out, err := exec.Command("cp", "--remove-destination", filepath.Join(from, name), bin).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-	}
-}
-
 // The controller is replaced under a running proxy, as in a cluster. The connections that were open before
 // keep the listener of 0.1.0, which has no policy filters, but they use the new routes.
-func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
+func TestLongReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 	bin := t.TempDir()
 	install(t, bin, released(t, build.FirstRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
 	s := newStandalone(t)
@@ -52,9 +40,8 @@ func TestReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 	s.config.Envoy, s.config.Args = programs.Envoy(t), []string{"--drain=10m"}
 	in := s.start(t, bin)
 
-	address := fmt.Sprintf("127.0.0.1:%d", fixture.HTTPPort+s.config.Offset)
 	dial := func() net.Conn {
-		conn := must.Get(net.Dial("tcp", address))(t)
+		conn := must.Get(net.Dial("tcp", s.httpAddress()))(t)
 		t.Cleanup(func() { _ = conn.Close() })
 		return conn
 	}

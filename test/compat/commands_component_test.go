@@ -157,6 +157,22 @@ func exitCodes(t *testing.T, tr tree) names {
 			"aether-registrar --version",
 		)
 	}
+	if tr.since("0.3.0") {
+		write(t, filepath.Join(dir, "ingress.yaml"), fixture.Ingress("shop", "/"))
+		write(t, filepath.Join(dir, "firewall.yaml"), fixture.Ingress("shop", "/", "enable-modsecurity=true"))
+		lines = append(lines,
+			"aetherctl analyze ingress.yaml",
+			"aetherctl analyze firewall.yaml",
+			"aetherctl bundle --state-dir absent",
+			"aetherctl console --no-browser --kubeconfig absent",
+			"aetherctl migrate ingress.yaml",
+			"aetherctl migrate firewall.yaml",
+			"aetherctl migrate absent.yaml",
+			"aetherctl policy unknown",
+			"aetherctl policy suggest --namespace shop --kubeconfig absent",
+			"aetherctl tap route shop --state-dir absent",
+		)
+	}
 	for _, line := range lines {
 		found.addf("%s: exit %d", line, tr.run(t, dir, line).code)
 	}

@@ -17,7 +17,8 @@ import (
 )
 
 var (
-	qualifiedName = regexp.MustCompile(`^((config\.)?aether\.io|app\.kubernetes\.io|gateway\.networking\.k8s\.io)/[\w.-]+$`)
+	qualifiedName = regexp.MustCompile(
+		`^((config\.)?aether\.io|app\.kubernetes\.io|gateway\.networking\.k8s\.io)/[\w.-]+$|^kubernetes\.io/ingress\.class$`)
 	// perRelease matches the labels and annotations whose value depends on the version or on the Helm values.
 	perRelease = regexp.MustCompile(`^(app\.kubernetes\.io/version|helm\.sh/chart|checksum/.*)$`)
 )
@@ -30,6 +31,10 @@ func labels(t *testing.T, tr tree) names {
 	goldens := []string{"test/chart/testdata/default.golden.yaml"}
 	if tr.since("0.2.0") {
 		goldens = []string{"test/e2e/chart/testdata/default.golden.yaml", "test/e2e/chart/testdata/mesh.golden.yaml"}
+	}
+	if tr.since("0.3.0") {
+		goldens = append(goldens, "test/e2e/chart/testdata/ingress.golden.yaml")
+		found.addNginxAnnotations(t, tr)
 	}
 	for _, golden := range goldens {
 		for document := range strings.SplitSeq(string(must.Get(os.ReadFile(filepath.Join(tr.root, golden)))(t)), "\n---\n") {
@@ -47,6 +52,20 @@ func labels(t *testing.T, tr tree) names {
 		}
 	}
 	return found
+}
+
+// addNginxAnnotations adds the annotations of ingress-nginx that the tree implements.
+func (n names) addNginxAnnotations(t *testing.T, tr tree) {
+	t.Helper()
+	lists := tr.declarations(t, regexp.MustCompile(`^nginx\.implemented$`))
+	if len(lists) == 0 {
+		t.Fatal("package nginx does not declare the list implemented: update this extractor")
+	}
+	for list := range stringLiterals(lists...) {
+		for name := range strings.FieldsSeq(list) {
+			n.addf("nginx.ingress.kubernetes.io/%s", name)
+		}
+	}
 }
 
 func (n names) addMetadata(object string, meta metav1.ObjectMeta) {

@@ -1,9 +1,8 @@
-//go:build component
+//go:build component && long
 
 package compat_test
 
 import (
-	"fmt"
 	"net/http"
 	"syscall"
 	"testing"
@@ -11,47 +10,24 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/authserver"
-	"aether.io/aether/test/framework/echo"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
-const loginProvider = `{apiVersion: v1, kind: Service, metadata: {name: login}, spec: {ports: [{port: 80}]}}
----
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata: {name: login, labels: {kubernetes.io/service-name: login}}
-addressType: IPv4
-ports: [{port: %d}]
-endpoints: [{addresses: [127.0.0.1]}]
----
-{apiVersion: v1, kind: Secret, metadata: {name: login}, stringData: {client-secret: ` + authserver.ClientSecret + `}}
-`
-
-func withPolicy(name, fields string) string {
-	return "---\n" + fixture.Route(name, fixture.ValidMatch) + fmt.Sprintf(`---
-apiVersion: config.aether.io/v1
-kind: AuthPolicy
-metadata: {name: %[1]s}
-spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: %[1]s}], %[2]s}
-`, name, fields)
-}
-
 // A proxy of 0.2.0 has no auth service. Under this controller, it enforces the policies that it could before, and
 // denies the requests of the others.
-func TestReleasedProxyKeepsLoginsAndTokens(t *testing.T) {
+func TestLongReleasedProxyKeepsLoginsAndTokens(t *testing.T) {
 	bin, s := t.TempDir(), newStandalone(t)
-	install(t, bin, released(t, build.Releases()[1]).bin, "aetherctl", "aether-proxy", "aether-controller")
+	install(t, bin, released(t, build.FirstMeshRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
 	s.config.Envoy = programs.Envoy(t)
-	in, issuer := s.start(t, bin), authserver.NewIssuer("http://login.test")
-	provider := must.Get(echo.Start(t.Context(), echo.Config{Handler: issuer}))(t)
-	t.Cleanup(provider.Close)
+	in, issuer := s.start(t, bin), fixture.StartProvider(t, "127.0.0.1")
 	const keys = `issuer: "http://login.test", keys: {remote: {url: "http://login.test/keys", backendRef: {name: login, port: 80}}}`
 	const claims = `requiredClaims: [{claim: sub, values: [user]}]`
-	must.Get(in.Write("login.yaml", fmt.Sprintf(loginProvider, provider.Port)+withPolicy("api", `jwt: {providers: [{`+keys+`}], `+claims+`}`)+
-		withPolicy("app", `oidc: {`+keys+`, `+claims+`, authorizationEndpoint: "http://login.test/authorize", clientID: shop, secretRef: {name: login},
+	must.Get(in.Write("login.yaml", issuer.Manifest+fixture.ProtectedRoute("api", `jwt: {providers: [{`+keys+`}], `+claims+`}`)+
+		fixture.ProtectedRoute("app", `oidc: {`+keys+`, `+claims+`, authorizationEndpoint: "http://login.test/authorize",
+  clientID: shop, secretRef: {name: login},
   tokenEndpoint: {url: "http://login.test/token", backendRef: {name: login, port: 80}}}`)))(t)
 
 	newBrowser := func() *http.Client {
@@ -81,7 +57,7 @@ func TestReleasedProxyKeepsLoginsAndTokens(t *testing.T) {
 	install(t, bin, programs.Dir(t), "aether-controller")
 	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
 	wait.Until(t, "the released controller exits", func() bool { return !instance.Alive(old) }, patiently)
-	must.Get(in.Write("new.yaml", withPolicy("new", `jwt: {providers: [{`+keys+`}], allowPreflights: true}`)))(t)
+	must.Get(in.Write("new.yaml", fixture.ProtectedRoute("new", `jwt: {providers: [{`+keys+`}], allowPreflights: true}`)))(t)
 	await(user, "new", 503)
 	await(user, "api", 200)
 	if await(user, "app", 200); issuer.Calls("/authorize") != logins {

@@ -19,6 +19,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
@@ -62,6 +63,11 @@ func (s standalone) observe(t *testing.T, tr tree, in *instance.Instance) names 
 	}
 	if tr.since("0.2.0") {
 		command("aetherctl ca status", "--state-dir state")
+	}
+	if tr.since("0.3.0") {
+		write(t, filepath.Join(s.dir, "ingress.yaml"), fixture.Ingress("shop", "/", "enable-modsecurity=true"))
+		command("aetherctl analyze ingress.yaml", "")
+		command("aetherctl bundle", "--state-dir state -f "+filepath.Join(t.TempDir(), "bundle.tar.gz"))
 	}
 	found.addMeshConfigDefaults(t, tr.run(t, s.dir, "aetherctl config get --effective -o json --state-dir state").stdout)
 	// A release that lacks a page does not respond with JSON.

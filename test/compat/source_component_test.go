@@ -8,6 +8,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"maps"
 	"os"
 	"os/exec"
@@ -159,19 +160,31 @@ func helperArguments(file ast.Node) (arguments []string) {
 	return arguments
 }
 
-var promisedConstant = regexp.MustCompile(`^(discovery\.WireVersion|(authpolicy|trafficpolicy|httprule)\.default[A-Z]\w*)$`)
-
-// constants extracts the wire version, and the defaults of policy and route fields that are not in a schema.
-func constants(t *testing.T, tr tree) names {
-	found := names{}
+// declarations returns the constants and variables with one value whose package.name matches a pattern.
+func (tr tree) declarations(t *testing.T, pattern *regexp.Regexp) (specs []*ast.ValueSpec) {
+	t.Helper()
 	for _, file := range tr.sources(t) {
 		for node := range ast.Preorder(file) {
-			if spec, ok := node.(*ast.ValueSpec); ok && len(spec.Values) == 1 {
-				name := file.Name.Name + "." + spec.Names[0].Name
-				if literal, ok := spec.Values[0].(*ast.BasicLit); ok && promisedConstant.MatchString(name) {
-					found.addf("%s = %s", spec.Names[0].Name, literal.Value)
-				}
+			spec, ok := node.(*ast.ValueSpec)
+			if ok && len(spec.Values) == 1 && pattern.MatchString(file.Name.Name+"."+spec.Names[0].Name) {
+				specs = append(specs, spec)
 			}
+		}
+	}
+	return specs
+}
+
+var promisedConstant = regexp.MustCompile(`^(discovery\.WireVersion|hcm\.(accessHeader|[A-Z]\w+Total|(Access|Egress)StatsPrefix)|` +
+	`(authpolicy|trafficpolicy|httprule|nginx)\.[dD]efault[A-Z]\w*)$`)
+
+// constants extracts the wire version, the header and the counters of denials in the mesh, and the defaults
+// of policies, routes and annotations that are not in a schema.
+func constants(t *testing.T, tr tree) names {
+	found := names{}
+	for _, spec := range tr.declarations(t, promisedConstant) {
+		switch value := spec.Values[0].(type) {
+		case *ast.BasicLit, *ast.BinaryExpr:
+			found.addf("%s = %s", spec.Names[0].Name, types.ExprString(value))
 		}
 	}
 	return found
@@ -195,7 +208,7 @@ func jsonFields(t *testing.T, tr tree) names {
 	return found
 }
 
-var goldenOutput = regexp.MustCompile(`^(analyze|check|explain|status|top|trace|(ca|config|get|identity|mesh|standalone)-\w+)\.json$`)
+var goldenOutput = regexp.MustCompile(`^(analyze|check|explain|status|tap|top|trace|(ca|config|get|identity|mesh|standalone)-\w+)\.json$`)
 
 // jsonOutput extracts fields from the golden files of aetherctl's own tests, which set every
 // optional field of its JSON output.

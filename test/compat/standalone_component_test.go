@@ -4,6 +4,7 @@ package compat_test
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -139,4 +140,56 @@ func (s standalone) addRoute(t *testing.T, in *instance.Instance, name string) {
 	t.Helper()
 	must.Get(in.Write(name+".yaml", fixture.Route(name, fixture.ValidMatch)))(t)
 	s.awaitRoutes(t, name)
+}
+
+const ingressClass = `
+apiVersion: networking.k8s.io/v1
+kind: IngressClass
+metadata: {name: aether}
+spec:
+  controller: config.aether.io/ingress-controller
+  parameters: {apiGroup: config.aether.io, kind: IngressParameters, scope: Namespace, namespace: default, name: web}
+---
+apiVersion: config.aether.io/v1
+kind: IngressParameters
+metadata: {name: web}
+spec: {gatewayRef: {name: web}, dialect: IngressNginx, defaultAnnotations: {ssl-redirect: "false"}}
+`
+
+// addDegradedIngresses adds an Ingress that then becomes invalid, and another that Envoy rejects.
+func (s standalone) addDegradedIngresses(t *testing.T, in *instance.Instance) {
+	t.Helper()
+	must.Get(in.Write("ingressclass.yaml", ingressClass))(t)
+	must.Get(in.Write("stale.yaml", fixture.Ingress("stale", "/")))(t)
+	s.awaitRoutes(t, "stale")
+	must.Get(in.Write("stale.yaml", fixture.Ingress("stale", "relative")))(t)
+	must.Get(in.Write("rejected.yaml", fixture.Ingress("rejected", "/[0-9]{400}", "use-regex=true")))(t)
+	s.awaitState(t, "convictions.json", "Ingress/default/rejected")
+}
+
+// checkDegradedIngresses checks that the last known good Ingress is served, and that the quarantined one answers 503.
+func (s standalone) checkDegradedIngresses(t *testing.T) {
+	t.Helper()
+	if err := s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, "stale"); err != nil {
+		t.Error(err)
+	}
+	req := must.Get(http.NewRequest(http.MethodGet, "http://"+s.httpAddress()+"/"+strings.Repeat("0", 400), http.NoBody))(t)
+	req.Host, req.Close = "rejected.example.com", true
+	resp := must.Get((&http.Client{Timeout: time.Minute}).Do(req))(t)
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusServiceUnavailable {
+		t.Errorf("the quarantined Ingress responds with %s, want 503", resp.Status)
+	}
+}
+
+func (s standalone) httpAddress() string {
+	return fmt.Sprint("127.0.0.1:", fixture.HTTPPort+s.config.Offset)
+}
+
+// logIn adds a route that requires a login, and starts sessions there.
+func (s standalone) logIn(t *testing.T, in *instance.Instance) fixture.Sessions {
+	t.Helper()
+	provider := fixture.StartProvider(t, "127.0.0.1")
+	must.Get(in.Write("login.yaml", provider.Manifest+fixture.LoginRoute()))(t)
+	return provider.LogIn(t, s.httpAddress())
 }

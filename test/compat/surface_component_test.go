@@ -52,17 +52,6 @@ func (tr tree) since(version string) bool {
 	return tr.version == "" || index(tr.version) >= index(version)
 }
 
-// forEachRelease runs a parallel subtest for each release.
-func forEachRelease(t *testing.T, test func(*testing.T, tree)) {
-	t.Parallel()
-	for _, r := range build.Releases() {
-		t.Run(r.Version, func(t *testing.T) {
-			t.Parallel()
-			test(t, released(t, r))
-		})
-	}
-}
-
 // names is a set of public names. Each is one line of a file in testdata.
 type names map[string]bool
 

@@ -36,7 +36,7 @@ func TestUpgradeStopsBeforeTheQuotaTakesServicesOutOfTheMesh(t *testing.T) {
 	s := newSeedRig(t)
 	// The limit makes the default quota 96 MiB, which fits one wide Service.
 	const values = "--set=mesh.enabled=true,mesh.agent.envoy.resources.limits.memory=256Mi"
-	s.helm("install", release.Name, s.releasedChart(build.LatestRelease()), values)
+	s.helm("install", release.Name, s.releasedChart(build.FirstMeshRelease()), values)
 	upgrade := []string{"upgrade", release.Name, s.chart, values}
 	s.kubectl("", "create", "namespace", "shop")
 	s.kubectl("", "create", "namespace", "unmanaged")

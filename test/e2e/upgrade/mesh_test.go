@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"aether.io/aether/test/cluster/network"
-	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
@@ -58,14 +57,15 @@ spec:
 `
 }
 
-// authPolicy protects the route admin. The only user has the credentials below.
+// authPolicy protects the route admin. The only user of passwordFile has the credentials below.
 const (
-	credentials = "ann:password"
-	authPolicy  = `---
+	credentials  = "ann:password"
+	passwordFile = "ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="
+	authPolicy   = `---
 apiVersion: v1
 kind: Secret
 metadata: {name: admins}
-stringData: {.htpasswd: "ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="}
+stringData: {.htpasswd: "` + passwordFile + `"}
 ---
 apiVersion: config.aether.io/v1
 kind: AuthPolicy
@@ -109,6 +109,11 @@ func (m strictMesh) awaitPods() {
 	m.rig.Kubectl("wait", "--for=condition=aether.io/Meshed", "pods", "--selector=app!=outsider", "--timeout="+waitTimeout.String())
 }
 
+func (m strictMesh) awaitApplied(policy string) {
+	m.t.Helper()
+	m.rig.Kubectl("wait", "--for=condition=Applied", policy, "--timeout="+waitTimeout.String())
+}
+
 func (m strictMesh) registry(node network.Node, name string) string {
 	return m.current.Cluster.Node(node).Host("/var/lib/aether/registry/" + name)
 }
@@ -124,17 +129,11 @@ func (m strictMesh) greeter(app string) string {
 	return net.JoinHostPort(m.rig.PodField(app, ".status.podIP"), "9090")
 }
 
-func (m strictMesh) awaitSuccess(config traffic.Config) {
-	m.t.Helper()
-	m.await("a request to "+config.Address+" succeeds", func() error { return config.Send(m.t.Context(), config.Kinds[0]) })
-}
-
 // startTraffic starts the clients that are allowed.
 func (m strictMesh) startTraffic() flows {
 	m.t.Helper()
 	gateway, alice := httpAddress(m.awaitProgrammed(meshNamespace)), m.from("alice")
-	out := flows{}
-	for name, config := range map[string]traffic.Config{
+	return m.startFlows(requestInterval, map[string]traffic.Config{
 		"Gateway to a strict pod": {Address: gateway, Host: "shop.example.com", Kinds: traffic.Kinds},
 		// The HTTP clients send the user information of the URL as basic authentication.
 		"Gateway with credentials": {Address: credentials + "@" + gateway, Host: "admin.example.com", Kinds: requestKinds},
@@ -143,12 +142,7 @@ func (m strictMesh) startTraffic() flows {
 			Kinds: append([]traffic.Kind{traffic.Once, traffic.GRPC}, traffic.Kinds...),
 		},
 		"pod to pod over TCP": {Dial: alice, Address: m.rig.ServiceAddress("shop", "90"), Kinds: []traffic.Kind{traffic.TCP}},
-	} {
-		config.Interval = requestInterval
-		m.awaitSuccess(config)
-		out[name] = traffic.StartWith(m.t, config)
-	}
-	return out
+	})
 }
 
 // denials returns the attempts that the policies and strict mode deny.
@@ -162,27 +156,6 @@ func (m strictMesh) denials() map[string]denial {
 		"a caller that the AccessPolicy omits":     m.respondsWith(http.StatusForbidden, m.from("bob"), m.rig.ServiceAddress("shop", "80"), "shop"),
 		"plaintext to a pod with an AccessPolicy":  refused(outsider, m.greeter("shop")),
 		"plaintext to a pod of a strict namespace": refused(outsider, m.greeter("alice")),
-	}
-}
-
-// applyNewRules allows bob one path, in fields that the release does not know. Its controller and its agents
-// must keep denying bob's other requests. check waits until the rule applies, and deletes it.
-func (m strictMesh) applyNewRules() (check func()) {
-	m.t.Helper()
-	must.NoError(m.t, m.current.Install(m.t.Context(), release.CRDRelease, filepath.Join(m.current.Root, "charts/crds")))
-	m.await("the CRD has the new fields", func() error {
-		_, err := m.current.Cluster.Kubectl(m.t.Context(), `{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: paths}, spec: {podSelector: {matchLabels: {app: shop}},
-  rules: [{action: Allow, from: [{namespace: `+meshNamespace+`, serviceAccount: bob}], ports: [8080], http: [{paths: [/public/*]}]}]}}`,
-			"apply", "--server-side", "--namespace="+meshNamespace, "-f", "-")
-		return err
-	})
-	m.rig.Kubectl("wait", "--for=condition=Accepted=False", "accesspolicy/paths", "--timeout="+waitTimeout.String())
-	return func() {
-		m.t.Helper()
-		m.rig.Kubectl("wait", "--for=condition=Accepted", "--for=condition=Applied", "accesspolicy/paths", "--timeout="+waitTimeout.String())
-		public := m.respondsWith(http.StatusOK, m.from("bob"), m.rig.ServiceAddress("shop", "80")+"/public", "shop")
-		m.await("bob reaches the path", func() error { return public.attempt(m.t.Context()) })
-		m.rig.Kubectl("delete", "accesspolicy/paths")
 	}
 }
 
@@ -246,7 +219,7 @@ func (m strictMesh) checkPlugin() {
 func (m strictMesh) checkNewPodJoins() {
 	m.t.Helper()
 	m.rig.Apply(accessPolicy("alice", "late"))
-	m.rig.Kubectl("wait", "--for=condition=Applied", "accesspolicy/shop", "--timeout="+waitTimeout.String())
+	m.awaitApplied("accesspolicy/shop")
 	m.rig.Deploy(pods.App{Name: "late", Node: serverNode.Name(), FetchFirst: "http://" + m.rig.ServiceAddress("shop", "80")})
 	m.await("the new pod is enrolled", func() error {
 		got := m.rig.PodField("late", `.status.conditions[?(@.type=="aether.io/Meshed")]['status','reason']`)

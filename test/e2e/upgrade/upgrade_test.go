@@ -5,69 +5,39 @@
 package upgrade_test
 
 import (
-	"maps"
-	"slices"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
-	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/build"
-	"aether.io/aether/test/cluster/release"
 )
 
+// A feature is a set of objects that earlier releases do not support, with its clients.
+type feature interface {
+	// start waits until the release serves the objects. It starts the allowed clients, and returns the denied attempts.
+	start() (flows, map[string]denial)
+	// check runs after the upgrade, when the clients have stopped.
+	check()
+}
+
 func TestUpgradeFromTheLatestReleaseLosesNoRequest(t *testing.T) {
-	ended := phases(t)
-	c := newCluster(t, build.LatestRelease(), cluster.Config{Nodes: 2})
-	for _, r := range []*release.Release{&c.released, &c.current} {
-		r.Mesh, r.Args = true, []string{"--set=discovery.ca.bundleRefresh=" + (2 * kubeletSync).String()}
+	s := newScenario(t, build.LatestRelease(), ingressValues)
+	features := []feature{s.gateways.createIngresses(), s.gateways.createLogin(), s.mesh.createHTTPRules(), s.mesh.createEgressPolicy()}
+	s.gatewayCount++ // the chart's Gateway for Ingresses
+	s.prepare()
+	var stops []func()
+	for _, f := range features {
+		allowed, denials := f.start()
+		stops = append(stops, s.keepDenied(denials), func() { s.finish(allowed) })
 	}
-	components := slices.Collect(maps.Keys(programOf))
-	ended("start the cluster")
+	s.ended("start the traffic of the features")
 
-	c.install(c.released)
-	ended("install the release")
-
-	loaded := c.loadCurrent()
-	mesh := c.createMesh()
-	gateways := c.createGateways()
-	gateways.degrade()
-	mesh.awaitPods()
-	ended("create the workloads")
-
-	// The rotation replaces the pods' SVIDs, and encrypts the last known good Secrets with the new CA's key.
-	ca := c.rotateCA()
-	loaded()
-	ended("rotate the CA")
-
-	oldPods := c.checkPrograms(c.released, components...)
-	state, nodePorts, enrollment := c.persistentState(), c.awaitNodePorts(len(tenants)+1), mesh.enrollment()
-	allowed := mesh.startTraffic()
-	maps.Copy(allowed, gateways.startTraffic())
-	stopDenied := c.keepDenied(mesh.denials())
-	ended("start the traffic")
-
-	checkRules := mesh.applyNewRules()
-	c.upgrade()
-	c.awaitGone(oldPods)
-	checkRules()
-	ended("upgrade")
-
-	c.checkPrograms(c.current, components...)
-	mesh.checkPlugin()
-	gateways.checkServing()
-	c.checkUnchanged("the stored state", state, c.persistentState())
-	c.checkUnchanged("the enrolled pods", enrollment, mesh.enrollment())
-	if got := c.awaitNodePorts(len(tenants) + 1); got != nodePorts {
-		t.Errorf("the upgrade changed the node ports from %s to %s", nodePorts, got)
+	s.replacePods()
+	s.checkState()
+	for _, stop := range stops {
+		stop()
 	}
-	if diff := cmp.Diff(ca, c.caStatus(c.current)); diff != "" {
-		t.Errorf("the upgrade changed the CA (-before +after):\n%s", diff)
+	for _, f := range features {
+		f.check()
 	}
-	mesh.checkNewPodJoins()
-	stopDenied()
-	mesh.checkOldPodLeaves()
-	mesh.checkAuthService()
-	c.finish(allowed)
-	ended("check the result")
+	s.ended("check the features")
+	s.checkChangesAndFinish()
 }
