@@ -320,8 +320,12 @@ cert-manager-test: build cluster-programs envoy cluster-down ## test a CA and In
 multi-cluster-test: build envoy cluster-programs cluster-down ## test failover between two clusters (removes a running test cluster)
 	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/multicluster
 
+.PHONY: earlier-releases
+earlier-releases: $(CLUSTER)
+	@$(CLUSTER) earlier-releases
+
 .PHONY: long-test
-long-test: component-programs cluster-programs cluster-down ## run the TestLong tests, which are too slow for CI (removes a running test cluster)
+long-test: component-programs earlier-releases cluster-programs cluster-down ## run the TestLong tests, which are too slow for CI (removes a running test cluster)
 	$(CLUSTER_TEST) -tags long,component,cluster -timeout 90m -p 1 -run '^TestLong' $(TESTFLAGS) $(sort $(dir $(LONG_FILES)))
 
 # The revision that the chaos test installs first and upgrades from.

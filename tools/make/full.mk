@@ -6,7 +6,7 @@ e2e-full: ## run e2e and all long scenarios, which test/cluster/README.md lists 
 
 # Builds before tests compete for the CPU, and downloads for the isolated lane. e2e gets the conformance suite.
 .PHONY: e2e-full-programs
-e2e-full-programs: e2e-programs
+e2e-full-programs: e2e-programs earlier-releases
 	@$(MAKE) cluster-programs cluster-packages SPIRE=1 PROFILE=production
 	@$(GO) mod download
 

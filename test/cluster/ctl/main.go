@@ -2,6 +2,7 @@
 //
 //	ctl [-dir DIR] [-spire] programs                     download or build the cluster's binaries
 //	ctl component-programs                               build the binaries that component tests need
+//	ctl earlier-releases                                 build the releases that only long tests need
 //	ctl packages                                         install the Debian packages that nodes need
 //	ctl browser                                          install the Debian packages that the console's checks need
 //	ctl [-dir DIR] [-spire] [-nodes N] up                start the cluster
@@ -68,6 +69,8 @@ func run(ctx context.Context, args []string) error {
 		return programs(ctx, profile, *withSPIRE)
 	case "component-programs":
 		return componentPrograms(ctx)
+	case "earlier-releases":
+		return buildReleases(ctx, build.EarlierReleases()...)
 	case "packages":
 		return cluster.InstallPackages(ctx, profile, os.Stderr)
 	case "browser":
@@ -99,7 +102,7 @@ func run(ctx context.Context, args []string) error {
 	case "down":
 		return c.Down(ctx)
 	default:
-		return errors.New("want programs, component-programs, packages, up, prepare, install, load or down")
+		return errors.New("want programs, component-programs, earlier-releases, packages, up, prepare, install, load or down")
 	}
 }
 
@@ -130,7 +133,7 @@ func programs(ctx context.Context, profile cluster.Profile, withSPIRE bool) erro
 	return nil
 }
 
-// componentPrograms builds the collector and the released versions ahead of the component tests, so
+// componentPrograms builds the collector and the latest release ahead of the component tests, so
 // that the builds do not count toward test timeouts.
 func componentPrograms(ctx context.Context) error {
 	cache, err := build.Cache()
@@ -140,7 +143,11 @@ func componentPrograms(ctx context.Context) error {
 	if _, err := build.Collector(".").Make(ctx, cache, os.Stderr); err != nil {
 		return err
 	}
-	for _, r := range build.Releases() {
+	return buildReleases(ctx, build.LatestRelease())
+}
+
+func buildReleases(ctx context.Context, releases ...build.Release) error {
+	for _, r := range releases {
 		if _, err := build.Revision(ctx, ".", r.Version, os.Stderr); err != nil {
 			return err
 		}
