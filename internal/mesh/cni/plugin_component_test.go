@@ -1,3 +1,5 @@
+//go:build component && linux
+
 package cni_test
 
 import (
