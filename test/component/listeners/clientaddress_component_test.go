@@ -100,6 +100,7 @@ type addressRig struct {
 }
 
 func TestClientAddress(t *testing.T) {
+	t.Parallel()
 	w, root := &addressRig{rig: start(t, 80, 443)}, issue(t, nil)
 	w.apply(class, parameters("Auto", ""), serveHeaders(t), issue(t, root, "list.example").secret("infra", "cert"), route("infra", "open", "name: web", "open.example", "shop"),
 		gateway("", "  - {name: http, port: 80, protocol: HTTP}\n  - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}]}}\n"),

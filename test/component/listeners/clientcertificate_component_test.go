@@ -41,6 +41,7 @@ type certificateRig struct {
 }
 
 func TestClientCertificatesPerHost(t *testing.T) {
+	t.Parallel()
 	named := func(by *pair, name string) *pair {
 		return issueModified(t, by, func(c *x509.Certificate) {
 			c.Subject, c.URIs = pkix.Name{CommonName: name}, []*url.URL{{Scheme: "urn", Opaque: name}}

@@ -110,6 +110,7 @@ func issueFor(t *testing.T, by *pair, host string, useRSA bool) *pair {
 }
 
 func TestHTTP3SharesRoutesAndCertificates(t *testing.T) {
+	t.Parallel()
 	w, root := start(t, 443), issue(t, nil)
 	dial := func(name string) quicClient {
 		return w.dialQUIC(443, &tls.Config{RootCAs: root.Pool(), ServerName: name})
@@ -163,6 +164,7 @@ func TestHTTP3SharesRoutesAndCertificates(t *testing.T) {
 }
 
 func TestHTTP3VerifiesClients(t *testing.T) {
+	t.Parallel()
 	w := start(t, 443, 444)
 	root, mine, theirs := issue(t, nil), issue(t, nil), issue(t, nil)
 	w.apply(class, parameters("Auto", fmt.Sprintf(http3On, "")), serve(t, "a"), issue(t, root, "a.example").secret("infra", "cert"), mine.configMap("infra", "ca"),
@@ -198,6 +200,7 @@ func TestHTTP3VerifiesClients(t *testing.T) {
 }
 
 func TestHTTP3StreamsSurviveChangesAndDraining(t *testing.T) {
+	t.Parallel()
 	w, root := start(t, 443), issue(t, nil)
 	backend, err := echo.Start(t.Context(), echo.Config{Name: "a"})
 	if err != nil {

@@ -51,6 +51,7 @@ func (w *rig) forwardedFor(ip, proxyHeader string) func() (string, error) {
 }
 
 func TestBindAddressSelectsIPFamilies(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		address    string
 		dualStack  bool
@@ -71,6 +72,7 @@ func TestBindAddressSelectsIPFamilies(t *testing.T) {
 }
 
 func TestDualStackListenerKeepsClientAddressesPlain(t *testing.T) {
+	t.Parallel()
 	const header = "PROXY TCP4 192.0.2.9 192.0.2.1 1234 80\r\n"
 	w := startOn(t, "0.0.0.0", true, 80)
 	const logging = "{apiVersion: config.aether.io/v1, kind: MeshConfig, metadata: {name: default, namespace: aether-system}, spec: {proxy: {accessLogsEnabled: true}}}"
@@ -90,6 +92,7 @@ func TestDualStackListenerKeepsClientAddressesPlain(t *testing.T) {
 }
 
 func TestDualStackBackendGetsRequestsOnItsPrimaryFamily(t *testing.T) {
+	t.Parallel()
 	w := start(t, 80)
 	manifests := []string{
 		class, fmt.Sprintf(familyGateway, "Single"), route("infra", "shop", "name: web", "", "shop"),

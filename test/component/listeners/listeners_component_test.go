@@ -51,6 +51,7 @@ func inBothModes(t *testing.T, f func(t *testing.T, mode string)) {
 // The Gateway API documentation of Listener.hostname specifies 421 when a connection is reused for
 // another listener's host.
 func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
+	t.Parallel()
 	inBothModes(t, func(t *testing.T, mode string) {
 		w := start(t, 443)
 		root := issue(t, nil)
@@ -135,6 +136,7 @@ func (w *rig) load(port uint32, config func() *tls.Config, host, want string) (s
 }
 
 func TestCertificatesRotateBreakAndAreRevokedUnderLoad(t *testing.T) {
+	t.Parallel()
 	w := start(t, 443)
 	root := issue(t, nil)
 	const grant = `apiVersion: gateway.networking.k8s.io/v1
@@ -216,6 +218,7 @@ spec:
 }
 
 func TestClientsAreVerifiedByPort(t *testing.T) {
+	t.Parallel()
 	w := start(t, 443, 444, 445, 446, 80)
 	root, mine, theirs := issue(t, nil), issue(t, nil), issue(t, nil)
 	w.apply(class, parameters("Auto", ""), serve(t, "a"), issue(t, root, "a.example").secret("infra", "cert"),
@@ -272,6 +275,7 @@ func TestClientsAreVerifiedByPort(t *testing.T) {
 // A ListenerSet on the same port refers to certificates that Go can parse but Envoy cannot load. If
 // one reached Envoy, it would reject every later update of the shared listener.
 func TestInvalidCertificateDoesNotBlockSharedListener(t *testing.T) {
+	t.Parallel()
 	w := start(t, 443)
 	root := issue(t, nil)
 	set := func(i int) string {
@@ -309,6 +313,7 @@ func TestInvalidCertificateDoesNotBlockSharedListener(t *testing.T) {
 }
 
 func TestListenerSetChangesAndPrecedence(t *testing.T) {
+	t.Parallel()
 	inBothModes(t, func(t *testing.T, mode string) {
 		w := start(t, 80, 443)
 		root := issue(t, nil)
@@ -363,6 +368,7 @@ func TestListenerSetChangesAndPrecedence(t *testing.T) {
 }
 
 func TestAllowedRoutesFollowNamespaceLabels(t *testing.T) {
+	t.Parallel()
 	inBothModes(t, func(t *testing.T, mode string) {
 		w := start(t, 80)
 		labels := func(text string) string {
@@ -397,6 +403,7 @@ func TestAllowedRoutesFollowNamespaceLabels(t *testing.T) {
 
 // The clients settings of GatewayParameters take effect on a running listener.
 func TestClientPolicy(t *testing.T) {
+	t.Parallel()
 	w := start(t, 80, 443)
 	root := issue(t, nil)
 	w.apply(class, parameters("Auto", ""), serve(t, "a"), issue(t, root, "a.example").secret("infra", "cert"),
@@ -470,6 +477,7 @@ func TestClientPolicy(t *testing.T) {
 }
 
 func TestUnchangedListenerSetEmitsNoStatus(t *testing.T) {
+	t.Parallel()
 	w := start(t, 80)
 	set := "apiVersion: gateway.networking.k8s.io/v1\nkind: ListenerSet\nmetadata: {name: set, namespace: infra}\nspec:\n  parentRef: {name: web}\n  listeners: [{name: http, port: 80, protocol: HTTP, hostname: b.example}]\n"
 	w.apply(class, parameters("Auto", ""), gateway("  allowedListeners: {namespaces: {from: Same}}\n", "  - {name: http, port: 80, protocol: HTTP, hostname: a.example}\n"), set)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestLoggedHeadersOmitCredentials(t *testing.T) {
+	t.Parallel()
 	const token, redacted = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhbm4ifQ.c2ln", `"[redacted]"`
 	w := start(t, 80)
 	w.apply(class, parameters("Auto", ", accessLogs: {requestHeaders: [Note, Referer, Host]}"), gateway("", "  - {name: http, port: 80, protocol: HTTP}\n"),

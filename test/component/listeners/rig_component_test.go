@@ -17,7 +17,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -33,7 +32,9 @@ import (
 	"aether.io/aether/internal/source/validate"
 	"aether.io/aether/test/framework/admit"
 	"aether.io/aether/test/framework/dataplane"
+	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/keypair"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
@@ -92,19 +93,11 @@ func startOn(t *testing.T, address string, dualStack bool, ports ...uint32) *rig
 
 func freeOffset(t *testing.T, ports []uint32) uint32 {
 	t.Helper()
-search:
-	for offset := uint32(20000) + uint32(os.Getpid()%4000); offset < 40000; offset += 13 {
-		for _, p := range ports {
-			l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", p+offset))
-			if err != nil {
-				continue search
-			}
-			_ = l.Close()
-		}
-		return offset
+	var wanted []int
+	for _, port := range ports {
+		wanted = append(wanted, int(port))
 	}
-	t.Fatal("no free ports")
-	return 0
+	return uint32(must.Get(freeport.Offset(wanted...))(t))
 }
 
 // apply admits the manifests as an API server would and sends the resulting configuration to Envoy.

@@ -12,6 +12,7 @@ import (
 )
 
 func TestRulesWithOtherBackendsGetTheirOwnCookie(t *testing.T) {
+	t.Parallel()
 	w := start(t, 80)
 	w.apply(class, parameters("Auto", ""), gateway("", "  - {name: http, port: 80, protocol: HTTP}\n"), serve(t, "a"), serve(t, "b"), `
 apiVersion: gateway.networking.k8s.io/v1

@@ -108,6 +108,7 @@ func denials(from, to *pod, protocol string, n int) string {
 }
 
 func TestAccessPolicyOnHTTP(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		t.Helper()
 		front, admin, to := r.pod("web", "front"), r.pod("web", "front-admin"), r.pod("shop", "cart")
@@ -168,6 +169,7 @@ func TestAccessPolicyOnHTTP(t *testing.T) {
 }
 
 func TestAccessPolicyOnTCP(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "access.log")
 	r := newRig(t, plan.Config{AccessLog: file})
 	api, other, to := r.pod("web", "api"), r.pod("web", "api-2"), r.pod("shop", "db")
@@ -225,6 +227,7 @@ func TestAccessPolicyOnTCP(t *testing.T) {
 }
 
 func TestAccessPolicyEditsEndOnlyTheConnectionsOfRemovedGrants(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	api, backup, to := r.pod("web", "api"), r.pod("web", "backup"), r.pod("shop", "db")
 	listener := to.Listen(t, ":3306")

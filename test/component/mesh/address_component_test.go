@@ -31,6 +31,7 @@ func (p *pod) isRefused(t *testing.T, address string) error {
 }
 
 func TestAServiceWithoutEndpointsRefusesConnections(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "db")
 	to.serveAt(t, to.IP)
@@ -51,6 +52,7 @@ func TestAServiceWithoutEndpointsRefusesConnections(t *testing.T) {
 }
 
 func TestLoadBalancersAndNodePortsUseMutualTLS(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "cart")
 	to.serveAt(t, to.IP)
@@ -79,6 +81,7 @@ func TestLoadBalancersAndNodePortsUseMutualTLS(t *testing.T) {
 
 // Without the mesh, each caller has its own ports toward the server.
 func TestShortConnectionsExhaustNoPorts(t *testing.T) {
+	t.Parallel()
 	const ports, each = 100, 80
 	r := newRig(t, plan.Config{})
 	callers, to := []*pod{r.pod("web", "a"), r.pod("web", "b")}, r.pod("shop", "db")

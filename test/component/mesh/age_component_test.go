@@ -18,6 +18,7 @@ import (
 )
 
 func TestClientsOfARecreatedServiceReconnect(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{ClientAge: time.Second})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -58,6 +59,7 @@ func TestClientsOfARecreatedServiceReconnect(t *testing.T) {
 }
 
 func TestTheAgeOfAConnectionCutsNoStream(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{ClientAge: time.Second})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)

@@ -13,6 +13,7 @@ import (
 
 // The client claims the only address that the proxy's configuration lists as internal. Nothing connects to it.
 func TestClientCannotControlEnvoy(t *testing.T) {
+	t.Parallel()
 	const claimed = "255.255.255.255"
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")

@@ -22,6 +22,7 @@ import (
 )
 
 func TestOnlyEnrolledEndpointsGetTLS(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, meshed, plain := r.pod("web", "front"), r.pod("shop", "meshed"), r.plainPod("shop", "plain")
 	meshed.serve(t, 8081)
@@ -41,6 +42,7 @@ func TestOnlyEnrolledEndpointsGetTLS(t *testing.T) {
 }
 
 func TestChangesOfAServiceTakeEffect(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to, other := r.pod("web", "front"), r.plainPod("shop", "cart"), r.pod("shop", "other")
 	to.serve(t, echoPort)
@@ -78,6 +80,7 @@ func TestChangesOfAServiceTakeEffect(t *testing.T) {
 }
 
 func TestClientAffinity(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from := r.pod("web", "front")
 	var endpoints []*meshv1.Endpoint
@@ -100,6 +103,7 @@ func TestClientAffinity(t *testing.T) {
 }
 
 func TestUnsentRequestsAreRetried(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, live, stopped, plain := r.pod("web", "front"), r.pod("shop", "live"), r.pod("shop", "stopped"), r.plainPod("shop", "plain")
 	server := live.serve(t, echoPort)
@@ -147,6 +151,7 @@ func TestUnsentRequestsAreRetried(t *testing.T) {
 
 // A request that makes its server drop the connection may have crashed it.
 func TestADroppedRequestIsRepeatedOnceIfItIsIdempotent(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from := r.pod("web", "front")
 	var attempts atomic.Int32
@@ -177,6 +182,7 @@ func TestADroppedRequestIsRepeatedOnceIfItIsIdempotent(t *testing.T) {
 
 // Each old pod stops before its endpoint is removed, as it does when SIGTERM arrives first.
 func TestNoRequestIsLostInARollout(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from := r.pod("web", "front")
 	start := func(i int) (*pod, *http.Server) {
@@ -221,6 +227,7 @@ func TestNoRequestIsLostInARollout(t *testing.T) {
 }
 
 func TestNoRequestIsLostWhenTheOnlyEndpointJoinsOrLeaves(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	r.permissive = true
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
@@ -262,6 +269,7 @@ func (r *rig) setRoutes(s service, backends []string, callers ...envoy.CallerRou
 }
 
 func TestRoutes(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		front, local, v1, v2 := r.pod("web", "front"), r.pod("shop", "local"), r.pod("shop", "v1"), r.pod("shop", "v2")
 		v1.serve(t, echoPort)

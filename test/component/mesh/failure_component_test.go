@@ -24,6 +24,7 @@ import (
 )
 
 func TestAnExpiredSVIDStopsTrafficUntilItIsRenewed(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -44,6 +45,7 @@ func TestAnExpiredSVIDStopsTrafficUntilItIsRenewed(t *testing.T) {
 }
 
 func TestADeadEndpointIsEjectedWithoutAnUpdate(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, live, dead := r.pod("web", "front"), r.pod("shop", "cart"), r.plainPod("shop", "dead")
 	dead.identity = live.identity // listed as enrolled, but no Envoy listens
@@ -60,6 +62,7 @@ func TestADeadEndpointIsEjectedWithoutAnUpdate(t *testing.T) {
 }
 
 func TestADestinationOutsideTheSetsGetsPlaintext(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -94,6 +97,7 @@ func fill(t *testing.T, s stream) (total int64) {
 }
 
 func TestOnlyStreamsToALostPeerAreClosed(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, lost, slow, outside := r.pod("web", "front"), r.pod("shop", "lost"), r.pod("shop", "slow"), r.plainPod("shop", "outside")
 	r.sync()

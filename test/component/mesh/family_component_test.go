@@ -75,6 +75,7 @@ func (p *pod) spread(t *testing.T, target string, n int) map[string]int {
 }
 
 func TestIPv6OnlyMesh(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.podWith(netns.IPv6Only, "front"), r.podWith(netns.IPv6Only, "cart")
 	plain := &pod{Pod: netns.NewWith(t, r.dir, netns.IPv6Only), namespace: "shop", name: "plain"}
@@ -103,6 +104,7 @@ func TestIPv6OnlyMesh(t *testing.T) {
 }
 
 func TestDualStackCallsKeepTheirFamily(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, a, b := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "a"), r.podWith(netns.DualStack, "b")
 	var endpoints []*meshv1.Endpoint
@@ -144,6 +146,7 @@ func TestDualStackCallsKeepTheirFamily(t *testing.T) {
 
 // In a slot other than 0, the pod's rules redirect its call to itself to the loopback address.
 func TestDualStackPodIsDialedAtItsOwnAddresses(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{Slot: 1})
 	self, peer := r.podWith(netns.DualStack, "cart"), r.podWith(netns.DualStack, "front")
 	self.serveAt(t, self.IP)
@@ -157,6 +160,7 @@ func TestDualStackPodIsDialedAtItsOwnAddresses(t *testing.T) {
 }
 
 func TestNoRequestIsLostWhenAServiceGainsOrLosesAFamily(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "cart")
 	to.serveAt(t, to.IP)
@@ -178,6 +182,7 @@ func TestNoRequestIsLostWhenAServiceGainsOrLosesAFamily(t *testing.T) {
 
 // The runtime applies a pod's sysctls after the CNI plugins have reported its addresses.
 func TestPodThatDisablesIPv6KeepsIPv4(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.podWith(netns.DualStack, "front"), r.podWith(netns.DualStack, "cart")
 	for _, p := range []*pod{from, to} {

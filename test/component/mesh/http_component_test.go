@@ -24,6 +24,7 @@ import (
 )
 
 func TestRequestsArriveUnchanged(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		from, to := r.pod("web", "front"), r.pod("shop", "cart")
 		to.serve(t, echoPort)
@@ -61,6 +62,7 @@ func TestRequestsArriveUnchanged(t *testing.T) {
 }
 
 func TestHTTP1KeepsItsDetails(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -94,6 +96,7 @@ func TestHTTP1KeepsItsDetails(t *testing.T) {
 }
 
 func TestUpgrades(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		from, to := r.pod("web", "front"), r.pod("shop", "cart")
 		to.serve(t, echoPort)
@@ -138,6 +141,7 @@ func TestUpgrades(t *testing.T) {
 }
 
 func TestGRPC(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	server, state := grpc.NewServer(), health.NewServer()

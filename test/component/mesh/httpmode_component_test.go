@@ -43,6 +43,7 @@ func (p *pod) isParsed(t *testing.T, address string, want bool) {
 }
 
 func TestHTTPOnDemandSwitchesOnlyNewConnections(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, neighbor, to := r.pod("web", "front"), r.pod("other", "job"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -97,6 +98,7 @@ func TestHTTPOnDemandSwitchesOnlyNewConnections(t *testing.T) {
 
 // The Service is laid out like that of Argo CD.
 func TestAPortThatServesBothHTTPAndTLS(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, denied, to := r.pod("web", "front"), r.pod("web", "other"), r.pod("shop", "argocd")
 	listener := to.Listen(t, ":8080")
@@ -132,6 +134,7 @@ func TestAPortThatServesBothHTTPAndTLS(t *testing.T) {
 }
 
 func TestAPortThatIsAlsoDeclaredAsTCPIsNotParsed(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "db")
 	listener := to.Listen(t, ":8080")

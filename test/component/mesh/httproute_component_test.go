@@ -75,6 +75,7 @@ func (r *rig) translate(manifests string) {
 }
 
 func TestHTTPRoutesSteerTrafficBetweenPods(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	front, local, one, two := r.pod("web", "front"), r.pod("shop", "local"), r.pod("shop", "v1"), r.pod("shop", "v2")
 	one.serve(t, echoPort)
@@ -110,6 +111,7 @@ func TestHTTPRoutesSteerTrafficBetweenPods(t *testing.T) {
 }
 
 func TestOnlyRoutesWithACORSFilterAddItsHeaders(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		from, to := r.pod("web", "front"), r.pod("shop", "v2")
 		to.serve(t, echoPort)

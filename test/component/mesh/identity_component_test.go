@@ -18,6 +18,7 @@ import (
 )
 
 func TestAPodNeverUsesAnothersIdentity(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	callers, to := []*pod{r.pod("web", "front"), r.pod("web", "admin")}, r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -38,6 +39,7 @@ func TestAPodNeverUsesAnothersIdentity(t *testing.T) {
 }
 
 func TestAnEndpointWithAnotherIdentityIsRefused(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "impostor")
 	to.serve(t, echoPort)
@@ -61,6 +63,7 @@ func TestAnEndpointWithAnotherIdentityIsRefused(t *testing.T) {
 }
 
 func TestInboundAdmitsOnlyTheTrustDomain(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	outsider, to := r.plainPod("other", "outsider"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -99,6 +102,7 @@ func TestInboundAdmitsOnlyTheTrustDomain(t *testing.T) {
 }
 
 func TestAFirstCallSucceedsWithoutTheAgent(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	to := r.pod("shop", "cart")
 	to.serve(t, echoPort)

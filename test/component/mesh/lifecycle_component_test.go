@@ -14,6 +14,7 @@ import (
 )
 
 func TestALeavingPodKeepsItsConnectionsUntilTheyEnd(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -55,6 +56,7 @@ func TestALeavingPodKeepsItsConnectionsUntilTheyEnd(t *testing.T) {
 }
 
 func TestOtherChangesCloseNoConnection(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "db")
 	listener := to.Listen(t, ":3306")
@@ -76,6 +78,7 @@ func TestOtherChangesCloseNoConnection(t *testing.T) {
 
 // Envoy subscribes to route scopes only while it has an HTTP listener.
 func TestScopesReachTheFirstPodOfANode(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		to := r.plainPod("shop", "cart")
 		to.serve(t, echoPort)
@@ -95,6 +98,7 @@ func TestScopesReachTheFirstPodOfANode(t *testing.T) {
 // A runtime may delete a namespace before the agent removes its listeners. Envoy must then fail the pod's
 // connections instead of opening them in its own namespace.
 func TestADeletedNamespaceAffectsOnlyItsPod(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, gone, to := r.pod("web", "front"), r.pod("shop", "gone"), r.pod("shop", "cart")
 	gone.serve(t, echoPort)
@@ -116,6 +120,7 @@ func TestADeletedNamespaceAffectsOnlyItsPod(t *testing.T) {
 }
 
 func TestAnIdentityCanReturnToANode(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	to := r.pod("shop", "cart")
 	to.serve(t, echoPort)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestAPodsClusterLoadsOnFirstUseAndStaysCurrent(t *testing.T) {
+	t.Parallel()
 	const active = "cluster_manager.active_clusters"
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "db")
@@ -61,6 +62,7 @@ func TestAPodsClusterLoadsOnFirstUseAndStaysCurrent(t *testing.T) {
 }
 
 func TestAFirstCallToAHeadlessServiceNeedsNoAgent(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "db")
 	listener := to.Listen(t, ":3306")

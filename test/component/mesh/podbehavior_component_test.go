@@ -111,6 +111,7 @@ func (p *pod) setSysctl(t *testing.T, name, value string) {
 }
 
 func TestAPodCallsItself(t *testing.T) {
+	t.Parallel()
 	c := newPodComparison(t)
 	c.sync()
 	c.each(func(x *podExchange) {
@@ -124,6 +125,7 @@ func TestAPodCallsItself(t *testing.T) {
 }
 
 func TestAServerKeepsItsBindAddress(t *testing.T) {
+	t.Parallel()
 	c := newPodComparison(t)
 	c.sync()
 	for _, loopback := range []bool{false, true} {
@@ -155,6 +157,7 @@ func TestAServerKeepsItsBindAddress(t *testing.T) {
 
 // FTP opens its data connections like this, in active and in passive mode.
 func TestDataConnectionsUseTheAddressesOfTheControlConnection(t *testing.T) {
+	t.Parallel()
 	c := newPodComparison(t)
 	c.sync()
 	active, passive := map[*podExchange]net.Listener{}, map[*podExchange]net.Listener{}
@@ -180,6 +183,7 @@ func TestDataConnectionsUseTheAddressesOfTheControlConnection(t *testing.T) {
 }
 
 func TestAPodWithReversePathFilteringAndASmallMTU(t *testing.T) {
+	t.Parallel()
 	c := newPodComparison(t)
 	c.sync()
 	for _, pods := range c.pods {
@@ -199,6 +203,7 @@ func TestAPodWithReversePathFilteringAndASmallMTU(t *testing.T) {
 }
 
 func TestListenerUpdatesKeepIdleConnections(t *testing.T) {
+	t.Parallel()
 	c := newPodComparison(t)
 	c.sync()
 	resume := map[*podExchange]func(){}

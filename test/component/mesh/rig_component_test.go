@@ -2,6 +2,8 @@
 
 // Package mesh_test runs the mesh's data path: a real Envoy, the local xDS server, the planner and the
 // capture rules, with network namespaces as pods. One Envoy serves both ends of each connection.
+//
+// Tests run in parallel, unless they replace the resolver, measure Envoy or keep a core busy.
 package mesh_test
 
 import (

@@ -15,6 +15,7 @@ import (
 // All CAs have the same subject, as those of cert-manager do. Each step changes one secret, so that the
 // others must keep working with it.
 func TestRotatingTheCAKeepsConnections(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "db")
 	listener := to.Listen(t, ":3306")
@@ -75,6 +76,7 @@ func TestRotatingTheCAKeepsConnections(t *testing.T) {
 }
 
 func TestARetiredRootVerifiesNoPeer(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	next := keypair.Authority(t, "mesh", nil)
 	must.NoError(r.t, r.planner.SetRoots(slices.Concat(r.ca.CertPEM(), next.CertPEM())))

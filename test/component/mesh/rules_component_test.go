@@ -43,6 +43,7 @@ func (c client) gets(status int, method, target string, headers ...string) (got 
 }
 
 func TestRequestRules(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		t.Helper()
 		front, to := r.pod("web", "front"), r.pod("shop", "cart")
@@ -75,6 +76,7 @@ func TestRequestRules(t *testing.T) {
 }
 
 func TestAWebSocketOnAnAllowedPathWorks(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	front, to := r.pod("web", "front"), r.pod("shop", "chat")
 	listener := to.Listen(t, ":8080")
@@ -89,6 +91,7 @@ func TestAWebSocketOnAnAllowedPathWorks(t *testing.T) {
 }
 
 func TestDenyRulesOnTCP(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	api, bad, to := r.pod("web", "api"), r.pod("web", "bad"), r.pod("shop", "db")
 	db, other := to.Listen(t, ":3306"), to.Listen(t, ":3307")
@@ -117,6 +120,7 @@ func TestDenyRulesOnTCP(t *testing.T) {
 }
 
 func TestAuditModeReportsAndEnforcingKeepsAllowedConnections(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "access.log")
 	r := newRig(t, plan.Config{AccessLog: file}) // the namespace's access logs are off
 	api, other, to := r.pod("web", "api"), r.pod("web", "other"), r.pod("shop", "db")
@@ -157,6 +161,7 @@ func TestAuditModeReportsAndEnforcingKeepsAllowedConnections(t *testing.T) {
 }
 
 func TestANarrowerPolicyIsAuditedBesideAnEnforcedOne(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	api, other, to := r.pod("web", "api"), r.pod("shop", "other"), r.pod("shop", "db")
 	listener := to.Listen(t, ":3306")

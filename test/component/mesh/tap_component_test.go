@@ -26,6 +26,7 @@ const rewritingRule = `  - matches: [{path: {value: /outer}}]
 `
 
 func TestTapReportsTheRequestsOfPods(t *testing.T) {
+	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {
 		t.Helper()
 		front, back, two := r.pod("web", "front"), r.pod("shop", "back"), r.pod("shop", "v2")

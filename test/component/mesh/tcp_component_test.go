@@ -13,6 +13,7 @@ import (
 )
 
 func TestTCPServerSpeaksFirstAndEachSideClosesAlone(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to, plain := r.pod("web", "front"), r.pod("shop", "db"), r.plainPod("shop", "old-db")
 	meshed, unmeshed := to.Listen(t, ":3306"), plain.Listen(t, ":3306")
@@ -55,6 +56,7 @@ func TestTCPServerSpeaksFirstAndEachSideClosesAlone(t *testing.T) {
 }
 
 func TestTCPSkipsAnEndpointThatRefuses(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "db")
 	listener := to.Listen(t, ":3306")
@@ -67,6 +69,7 @@ func TestTCPSkipsAnEndpointThatRefuses(t *testing.T) {
 }
 
 func TestEnvoysOwnPortsDoNotLoop(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	r.sync()

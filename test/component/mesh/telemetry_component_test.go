@@ -42,6 +42,7 @@ func (r *rig) setTelemetry(settings ...*meshv1.Telemetry) {
 }
 
 func TestAccessLogs(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "access.log")
 	r := newRig(t, plan.Config{AccessLog: file})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
@@ -88,6 +89,7 @@ func TestAccessLogs(t *testing.T) {
 }
 
 func TestPodMetrics(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, to := r.pod("web", "front"), r.pod("shop", "cart")
 	to.serve(t, echoPort)
@@ -124,6 +126,7 @@ func TestPodMetrics(t *testing.T) {
 }
 
 func TestTracesAndLogsReachTheCollector(t *testing.T) {
+	t.Parallel()
 	otel := collector.Start(t, collector.Config{})
 	r := newRig(t, plan.Config{Collector: true})
 	cluster, err := envoy.Collector{Host: otel.Host, Port: uint32(otel.Port)}.Resource()

@@ -57,6 +57,7 @@ func serveStatuses(t *testing.T, l net.Listener) {
 }
 
 func TestTopReportsKnownTraffic(t *testing.T) {
+	t.Parallel()
 	const delay = 50 * time.Millisecond
 	r := newRig(t, plan.Config{})
 	front, one, two, outside := r.pod("web", "front"), r.pod("shop", "v1"), r.pod("shop", "v2"), r.plainPod("shop", "outside")
@@ -152,6 +153,7 @@ tcp web/front > shop/v1: 1 open, 1 opened, 0 failed [mTLS]`
 }
 
 func TestTopReportsTheDenialsOfAccessPolicies(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	api, other, to := r.pod("web", "api"), r.pod("shop", "other"), r.pod("shop", "db")
 	listener := to.Listen(t, ":3306")

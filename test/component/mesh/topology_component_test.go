@@ -18,6 +18,7 @@ import (
 func sortedKeys(counts map[string]int) []string { return slices.Sorted(maps.Keys(counts)) }
 
 func TestServiceFieldsApplyToHTTPAndTCPAndRouteBackends(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from := r.pod("web", "front")
 	hinted := func(name, onNode, zone string) *meshv1.Endpoint {
