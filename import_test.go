@@ -87,7 +87,7 @@ func folderOf(pkg string, folders []string) int {
 
 func goList(t *testing.T, args ...string) []string {
 	t.Helper()
-	programs.Track(t)
+	programs.Track(t, ".")
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...)
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()

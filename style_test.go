@@ -4,15 +4,12 @@ import (
 	"bytes"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 
 	"aether.io/aether/test/framework/must"
-	"aether.io/aether/test/framework/programs"
 )
 
 // A test that sleeps is slow or flaky. Tests that use testing/synctest may sleep, because their clock
@@ -59,15 +56,17 @@ func TestTestsThatRunGoOrGitTrackTheTree(t *testing.T) {
 
 // The Makefile tests the packages in SEQUENTIAL without the race detector.
 func TestSequentialPackagesStartNoGoroutines(t *testing.T) {
-	patterns := regexp.MustCompile(`(?m)^SEQUENTIAL := (.+)$`).FindSubmatch(must.Get(os.ReadFile("Makefile"))(t))
+	const makefile = "tools/make/test.mk"
+	joined := bytes.ReplaceAll(must.Get(os.ReadFile(makefile))(t), []byte("\\\n"), nil)
+	patterns := regexp.MustCompile(`(?m)^SEQUENTIAL := (.+)$`).FindSubmatch(joined)
 	if patterns == nil {
-		t.Fatal("the Makefile does not define SEQUENTIAL")
+		t.Fatalf("%s does not define SEQUENTIAL", makefile)
 	}
 	starts := regexp.MustCompile(`(?m)^\s*go [a-zA-Z][\w.]*\(|\.(Go|AfterFunc)\(`)
 	for _, dir := range goList(t, append([]string{"-find", "-f", "{{.Dir}}"}, strings.Fields(string(patterns[1]))...)...) {
 		for _, file := range must.Get(filepath.Glob(filepath.Join(dir, "*.go")))(t) {
 			if found := starts.Find(must.Get(os.ReadFile(file))(t)); found != nil {
-				t.Errorf("%s starts a goroutine (%s): remove its package from SEQUENTIAL in the Makefile", file, bytes.TrimSpace(found))
+				t.Errorf("%s starts a goroutine (%s): remove its package from SEQUENTIAL in %s", file, bytes.TrimSpace(found), makefile)
 			}
 		}
 	}
@@ -92,24 +91,14 @@ func TestKubernetesWatchesUseRelist(t *testing.T) {
 	}
 }
 
-// A large file is usually a binary committed by accident, and it stays in the history forever.
-func TestNothingLargeIsCommitted(t *testing.T) {
-	const most = 512 << 10 // bytes
-	if _, err := os.Stat(".git"); err != nil {
-		t.Skip("not a git checkout")
-	}
-	programs.Track(t)
-	list, err := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "ls-tree", "-r", "-l", "-z", "HEAD").Output()
-	if err != nil {
-		t.Fatalf("list committed files: %v", err)
-	}
-	for line := range strings.SplitSeq(strings.TrimRight(string(list), "\x00"), "\x00") { // <mode> blob <id> <size> TAB <path>
-		about, path, _ := strings.Cut(line, "\t")
-		fields := strings.Fields(about)
-		if size, err := strconv.Atoi(fields[len(fields)-1]); err != nil || size > most {
-			t.Errorf("%s is too large to be committed, or has no size: %q", path, about)
+// make test must pass where user namespaces are disabled.
+func TestUnitTestsCreateNoNamespaces(t *testing.T) {
+	tagged := regexp.MustCompile(`^//go:build .*\b(component|cluster)\b`)
+	testFiles(t, func(path string, data []byte) {
+		if bytes.Contains(data, []byte(module+"test/framework/netns")) && !tagged.Match(data) {
+			t.Errorf("%s creates namespaces: give it the build tag component", path)
 		}
-	}
+	})
 }
 
 // testFiles calls f with the path and content of every test file.

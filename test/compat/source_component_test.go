@@ -37,7 +37,7 @@ type goPackage struct {
 // goList runs go list and returns the packages that belong to this module.
 func (tr tree) goList(t *testing.T, args ...string) (packages []goPackage) {
 	t.Helper()
-	programs.Track(t)
+	programs.Track(t, ".")
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-json=ImportPath,Dir,Export,GoFiles"}, args...)...)
 	cmd.Dir, cmd.Stderr = tr.root, t.Output()
 	for decoder := json.NewDecoder(bytes.NewReader(must.Get(cmd.Output())(t))); decoder.More(); {

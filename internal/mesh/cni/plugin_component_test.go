@@ -499,7 +499,7 @@ func TestServerRejectsInvalidRequests(t *testing.T) {
 
 // The runtime starts the plugin for every pod, so it must stay small.
 func TestPluginLinksNoLargeLibraries(t *testing.T) {
-	programs.Track(t)
+	programs.Track(t, ".")
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "aether.io/aether/cmd/aether-cni").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "containernetworking") {
 		t.Fatalf("go list: %v: %s", err, out)

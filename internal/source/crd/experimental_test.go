@@ -17,7 +17,7 @@ import (
 )
 
 func TestExperimentalFieldsMatchTheGatewayAPI(t *testing.T) {
-	programs.Track(t)
+	programs.Track(t, "go.mod")
 	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "sigs.k8s.io/gateway-api").Output()
 	if err != nil {
 		t.Fatal(err)

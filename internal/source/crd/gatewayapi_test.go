@@ -13,7 +13,7 @@ import (
 )
 
 func TestGatewayModuleMatchesGoMod(t *testing.T) {
-	programs.Track(t)
+	programs.Track(t, "go.mod")
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Path}}@{{.Version}}", "sigs.k8s.io/gateway-api").Output()
 	if got := strings.TrimSpace(string(out)); err != nil || got != gatewayModule {
 		t.Errorf("go.mod requires %q (%v), but the module cache is searched for %q", got, err, gatewayModule)

@@ -25,7 +25,7 @@ const root = "../../.."
 // the path of aetherctl. -trimpath shares the build cache with the other tests.
 func install(t *testing.T, tag string) string {
 	t.Helper()
-	programs.Track(t)
+	programs.Track(t, ".")
 	const script = `
 		git -c 'safe.directory=*' ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x --no-same-owner -C "$1"
 		cd "$1"

@@ -37,6 +37,7 @@ func TestChangeToACommandInvalidatesCachedResults(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"go.mod": "module aether.io/aether\ngo 1.26\n", "tools/gen/go.mod": "",
+		"go.sum": "", "api/a": "", "charts/a": "", "examples/a": "",
 		"Makefile":              "build:\n\tgo build -o bin/ ./cmd/... && touch -t 200001010000 bin/*\n",
 		"internal/word/word.go": "package word\nconst Word = `right`",
 		"cmd/say/main.go":       "package main\nimport `aether.io/aether/internal/word`\nfunc main() { print(word.Word) }",
@@ -57,6 +58,8 @@ func TestChangeToACommandInvalidatesCachedResults(t *testing.T) {
 		}
 	}
 	expect(true, "ok")
+	expect(true, "(cached)")
+	write("README.md", "No command is built from this file.")
 	expect(true, "(cached)")
 	write("internal/word/word.go", "package word\nconst Word = `wrong`")
 	expect(false, "the command printed wrong")
