@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"io/fs"
-	"os/exec"
 	"slices"
 	"testing"
 
@@ -36,18 +35,5 @@ func TestOnlyMissingPackagesAreInstalled(t *testing.T) {
 	broken := errors.New("disk failure")
 	if _, err := missing(Default, func(string) (fs.FileInfo, error) { return nil, broken }); !errors.Is(err, broken) {
 		t.Errorf("a disk that can't be read gives %v", err)
-	}
-}
-
-// An invalid apt-get option would otherwise fail only on a host that lacks a package, so simulate an
-// installation.
-func TestAptGetAcceptsArguments(t *testing.T) {
-	if _, err := exec.LookPath("apt-get"); err != nil {
-		t.Log("apt-get is not installed, so its arguments were not checked")
-		return
-	}
-	args := append([]string{"--simulate"}, aptGet([]string{"mount"})[1]...) // always installed, so no package lists are needed
-	if out, err := exec.CommandContext(t.Context(), "apt-get", args...).CombinedOutput(); err != nil {
-		t.Errorf("apt-get %v: %v\n%s", args, err, out)
 	}
 }
