@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        targets: [static, docs, demo unit-and-component, vulncheck]
+        targets: [test, static, docs, unit-and-component, vulncheck]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

@@ -1,46 +1,69 @@
 # The tests that need no cluster. The top-level Makefile includes this file.
 
-# Files with tests that need a real Envoy.
+# Files with tests that need more than Go, such as Envoy, user namespaces or git.
 COMPONENT_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_component_test.go' -not -path './.build/*' -not -path './tools/*'))
 # The linker and the tests use about 15% less CPU time when they collect garbage less often.
 LESS_GC   := GOGC=300
 # Many tests wait more than they compute, so more of them run at once than a small machine has cores.
+# All runs have these flags, so that make check finds the results of make test in Go's cache.
+RUN_TESTS := $(TEST_ENV) $(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
 # The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
 # them so that they link faster. By default, a binary with the race detector sleeps for a second before it exits.
-RACE_TEST := $(TEST_ENV) $(LESS_GC) CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4 \
-             -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
+RACE_TEST := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(RUN_TESTS) -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
+# The component suites in make test. They need only Envoy.
+SMOKE := ./test/component/features ./test/component/grpcroute
 # These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
-SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/diagnose/... ./internal/source/manifest/... ./internal/source/validate/...
+SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/diagnose/... \
+  ./internal/envoy/bootstrap ./internal/envoy/mesh ./internal/envoy/route ./internal/envoy/stage \
+  ./internal/process/version ./internal/identity/deny ./internal/identity/svid ./internal/discovery \
+  ./internal/source/crd/fetch ./internal/source/manifest/... ./internal/source/validate/... \
+  ./internal/proxy/cgroup ./internal/proxy/xds/delta ./internal/proxy/xds/kind ./internal/proxy/xds/lastgood \
+  ./internal/controller/provision/workload ./internal/controller/quarantine ./internal/controller/quarantine/store \
+  ./internal/controller/status/summary ./internal/mesh/agent/budget ./internal/mesh/agent/lifecycle ./internal/mesh/agent/sets \
+  ./internal/mesh/cleanup ./internal/mesh/launch ./internal/mesh/plan ./internal/mesh/registrar/join ./internal/mesh/sandbox \
+  ./internal/cli/console/diagram ./internal/cli/printer ./internal/packaging/oci ./internal/packaging/sbom \
+  ./test/bench/plot ./test/cluster/image ./test/cluster/node ./test/cluster/process ./test/component/features/example \
+  ./test/framework/must ./test/framework/programs ./tools/catalog ./tools/crosscheck
 # Three suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
 NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/ingress/... ./test/component/reference/...
 # The other packages, for the given build flags. Those in test/ wait the longest, so they start first.
 concurrent = $(filter-out $(shell $(GO) list -e -find $(1) $(NO_RACE)),$(shell $(GO) list -e -find $(1) ./test/... ./...))
 
 .PHONY: test
-test: ## run static, docs, the demo, and unit and component tests (no root)
-	@$(STAGES) 'check-generate component-programs' -- race-test 'demo no-race-test lint cross-check generator-test lint-workflows docs'
+test: ## run the unit tests, the demo and a short set against real Envoy
+	@$(STAGES) test-programs -- unit 'demo smoke-test'
+
+.PHONY: test-programs
+test-programs: build envoy $(RUNNER)
+
+.PHONY: check
+check: ## run static, docs, all component tests and the race detector (needs git history, a C compiler and user namespaces)
+	@$(STAGES) 'check-generate component-programs' -- race-test 'no-race-test lint cross-check generator-test lint-workflows docs'
 
 .PHONY: static
 static: check-generate lint cross-check generator-test lint-workflows ## run the checks that start none of the programs under test
 
 .PHONY: unit
-unit: build $(RUNNER) ## run the unit tests
-	@$(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) $(TESTFLAGS) $(NO_RACE)
-	@$(RACE_TEST) $(TESTFLAGS) $(call concurrent)
+unit: $(EMBEDDED) $(RUNNER) ## run the unit tests, without the race detector
+	@$(RUN_TESTS) $(TESTFLAGS) ./...
+
+.PHONY: smoke-test
+smoke-test: test-programs
+	@$(RUN_TESTS) -tags component $(TESTFLAGS) $(SMOKE)
 
 .PHONY: unit-and-component
 unit-and-component: no-race-test race-test
 
 .PHONY: no-race-test
-no-race-test: $(EMBEDDED) envoy $(RUNNER)
-	@$(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -tags component $(TESTFLAGS) $(NO_RACE)
+no-race-test: test-programs
+	@$(RUN_TESTS) -tags component $(TESTFLAGS) $(NO_RACE)
 
 .PHONY: race-test
 race-test: component-programs $(RUNNER)
 	@$(RACE_TEST) -tags component $(TESTFLAGS) $(call concurrent,-tags component)
 
 .PHONY: component
-component: component-programs $(RUNNER) ## run the tests that need a real Envoy
+component: component-programs $(RUNNER) ## run the tests that need more than Go, such as a real Envoy
 	@$(RACE_TEST) -tags component \
 	  -run '^($(shell grep -hoE '^func Test[A-Za-z0-9_]+' $(COMPONENT_FILES) | grep -v TestMain | sed 's/^func //' | paste -sd'|'))$$' \
 	  $(TESTFLAGS) $(sort $(dir $(COMPONENT_FILES)))
