@@ -442,7 +442,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: f62badece407341c6f9e0dfff13bf82cca4746e68f7910bc64e10f3b8d11bfd7
+        checksum/proxy-template: cbac85c936b674e5ea10448815a092894fbf5bbd5278e719373a9005c48f815e
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true

@@ -1258,7 +1258,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 6b7030bcbe0c36f384e53e04cec23ab9c29f9dbcf8d95d0ff97ad38e96ea08f4
+        checksum/proxy-template: 61d097bb5fd86aeda69aee0122b864ff7fe120d189fee49854f7954f1b9a3fd3
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true

@@ -623,7 +623,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 538060b851dfc3fe85eeeeff9e705036c49d4d0ddc758b0cb86a9a7b07ce9a37
+        checksum/proxy-template: afda0717b8bb154bb006f0c399eaccc99ad95afdfbd6cac09fa7ce65eb63db21
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
