@@ -66,7 +66,7 @@ func (s *scenario) prepare() {
 	s.state, s.nodePorts, s.enrollment = s.persistentState(), s.awaitNodePorts(s.gatewayCount), s.mesh.enrollment()
 	s.allowed = s.mesh.startTraffic()
 	maps.Copy(s.allowed, s.gateways.startTraffic())
-	s.stopDenied = s.keepDenied(s.mesh.denials())
+	s.stopDenied = s.keepDenied(requestInterval, s.mesh.denials())
 	s.ended("start the traffic")
 }
 

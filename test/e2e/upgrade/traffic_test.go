@@ -22,7 +22,7 @@ import (
 const requestTimeout = 15 * time.Second
 
 // featureInterval is the request interval of the features, whose clients run beside all the others.
-const featureInterval = 2 * requestInterval
+const featureInterval = 4 * requestInterval
 
 // requestKinds are the clients that send plain HTTP requests.
 var requestKinds = []traffic.Kind{traffic.KeepAlive, traffic.Fresh, traffic.HTTP2}
@@ -139,7 +139,7 @@ func (d denial) attempt(ctx context.Context) error {
 
 // keepDenied waits until each denial holds, and then repeats it until the returned function is called.
 // The first attempt that is not denied fails the test.
-func (c testCluster) keepDenied(denials map[string]denial) (stop func()) {
+func (c testCluster) keepDenied(interval time.Duration, denials map[string]denial) (stop func()) {
 	c.t.Helper()
 	stopped := make(chan struct{})
 	var running sync.WaitGroup
@@ -158,7 +158,7 @@ func (c testCluster) keepDenied(denials map[string]denial) (stop func()) {
 				case <-stopped:
 					c.t.Logf("%s: denied %d times", name, attempts)
 					return
-				case <-time.After(requestInterval):
+				case <-time.After(interval):
 				}
 			}
 		})

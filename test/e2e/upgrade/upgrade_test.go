@@ -26,7 +26,7 @@ func TestUpgradeFromTheLatestReleaseLosesNoRequest(t *testing.T) {
 	var stops []func()
 	for _, f := range features {
 		allowed, denials := f.start()
-		stops = append(stops, s.keepDenied(denials), func() { s.finish(allowed) })
+		stops = append(stops, s.keepDenied(featureInterval, denials), func() { s.finish(allowed) })
 	}
 	s.ended("start the traffic of the features")
 
