@@ -12,11 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/cli/console"
-	"aether.io/aether/internal/cli/instance"
 )
-
-// consoleQPS lets the console list a large cluster in seconds. Its feeds pause between loads.
-const consoleQPS = 50
 
 // consoleOptions holds the options of the console command.
 type consoleOptions struct {
@@ -26,7 +22,7 @@ type consoleOptions struct {
 }
 
 func consoleCommand(env Environment) *cobra.Command {
-	o := consoleOptions{at: target{env: env, Selector: instance.Selector{QPS: consoleQPS}}}
+	o := consoleOptions{at: target{env: env}}
 	cmd := &cobra.Command{
 		Use:   "console",
 		Short: "Show problems, routes, traces, the mesh and live requests in a browser",

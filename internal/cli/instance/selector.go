@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -16,6 +17,9 @@ import (
 	"aether.io/aether/internal/process/statedir"
 )
 
+// defaultQPS lets a command list a large cluster in seconds. With client-go's 5, one list of each kind already takes 2s.
+const defaultQPS = 50
+
 // Selector selects a running Aether. Its first fields hold the flags of the same names, and any may be empty.
 type Selector struct {
 	Dir, StateDir                         string // select a standalone instance
@@ -24,7 +28,7 @@ type Selector struct {
 	StateHome    string // base of the default state directories
 	NoStandalone error  // why this machine cannot run standalone mode; nil if it can
 
-	QPS       float32 // limit on API requests per second; 0 selects that of client-go, and -1 none
+	QPS       float32 // limit on API requests per second; 0 selects 50, and -1 none
 	ForBundle bool    // requests to a cluster print no warnings, and read no Secrets or ConfigMaps
 }
 
@@ -177,7 +181,8 @@ func (s Selector) Client() (config *rest.Config, current string, err error) {
 	if err != nil {
 		return nil, "", fmt.Errorf("kubeconfig: %w", err)
 	}
-	config.QPS, config.Burst = s.QPS, 2*int(s.QPS)
+	config.QPS = cmp.Or(s.QPS, defaultQPS)
+	config.Burst = 2 * int(config.QPS)
 	current = s.Context
 	if raw, err := loader.RawConfig(); err == nil && current == "" {
 		current = raw.CurrentContext

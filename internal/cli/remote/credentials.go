@@ -16,8 +16,8 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// parallelDownloads limits the load on the API server in place of the client's rate limit. At the
-// default of 5 requests per second, 3,000 certificates would take 10 minutes.
+// parallelDownloads limits the load on the API server in place of the client's rate limit. At
+// 50 requests per second, 3,000 certificates would take a minute.
 const parallelDownloads = 16
 
 // credentialVersion identifies one version of a Secret or ConfigMap.
