@@ -316,6 +316,7 @@ func TestExpiryIsComputedAtScrape(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reg := prometheus.NewRegistry()
 		a, _ := start(t, ca.Config{
+			Poll:  time.Minute,
 			Store: ca.FileStore{Dir: filepath.Join(t.TempDir(), "ca")}, Lifetime: 100 * time.Hour, Registerer: reg,
 		})
 		synctest.Wait()

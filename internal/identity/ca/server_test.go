@@ -26,7 +26,8 @@ import (
 
 func TestServerCertificateIsRenewedAtHalfLife(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, _ := start(t, ca.Config{Store: ca.FileStore{Dir: filepath.Join(t.TempDir(), "ca")}, Lifetime: 48 * time.Hour, SVIDTTL: 24 * time.Hour})
+		store := ca.FileStore{Dir: filepath.Join(t.TempDir(), "ca")}
+		a, _ := start(t, ca.Config{Store: store, Poll: time.Minute, Lifetime: 48 * time.Hour, SVIDTTL: 24 * time.Hour})
 		synctest.Wait()
 		bootstrap, stream := a.ServerTLS(controller(t)), a.MutualTLS(controller(t))
 		get := func(c *tls.Config) *tls.Certificate {
