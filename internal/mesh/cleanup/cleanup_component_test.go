@@ -1,3 +1,5 @@
+//go:build component && linux
+
 package cleanup_test
 
 import (
