@@ -105,6 +105,13 @@ func TestDocumentedTestsExist(t *testing.T) {
 			}
 		}
 	}
+	for file, text := range documents(t, "tools/make", ".mk") { // go test passes if -run matches nothing
+		for _, test := range name.FindAllString(text, -1) {
+			if !defined[test] {
+				t.Errorf("%s runs %s, which no test file defines", file, test)
+			}
+		}
+	}
 	if found == 0 {
 		t.Fatal("found no test names; check the patterns")
 	}
@@ -113,6 +120,10 @@ func TestDocumentedTestsExist(t *testing.T) {
 func TestDocumentLinksResolve(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#]*)(?:#([^)]*))?\)`)
 	pages := documents(t, ".", ".md")
+	headings := map[string][]string{}
+	for page, text := range pages {
+		headings[page] = anchors(text)
+	}
 	for page, text := range pages {
 		for _, m := range link.FindAllStringSubmatch(text, -1) {
 			if strings.Contains(m[1], "://") {
@@ -124,7 +135,7 @@ func TestDocumentLinksResolve(t *testing.T) {
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", page, m[1])
-			} else if m[2] != "" && !slices.Contains(anchors(pages[target]), m[2]) {
+			} else if m[2] != "" && !slices.Contains(headings[target], m[2]) {
 				t.Errorf("%s links to %s, which has no heading %s", page, target, m[2])
 			}
 		}
@@ -136,6 +147,9 @@ func TestPagesNamedInCodeExist(t *testing.T) {
 	path := regexp.MustCompile(`\bdocs/[a-z0-9/-]+\.md\b`)
 	found := 0
 	for file, text := range documents(t, ".", ".go", ".yaml", ".yml", ".tpl", ".txt", ".mk") {
+		if !strings.Contains(text, "docs/") { // much faster than the pattern
+			continue
+		}
 		for _, page := range path.FindAllString(text, -1) {
 			found++
 			if _, err := os.Stat(page); err != nil {
@@ -155,7 +169,10 @@ func TestUserPagesNameVersions(t *testing.T) {
 	maps.Copy(pages, documents(t, "examples", ".md"))
 	contributors := regexp.MustCompile(`^docs/(adr|architecture|contributing)/`)
 	for page, text := range pages {
-		if found := projectHistory(text); len(found) > 0 && !contributors.MatchString(page) {
+		if contributors.MatchString(page) {
+			continue
+		}
+		if found := projectHistory(text); len(found) > 0 {
 			t.Errorf("%s has %q: name a version, and state the present", page, found)
 		}
 	}

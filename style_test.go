@@ -78,8 +78,11 @@ func TestKubernetesWatchesUseRelist(t *testing.T) {
 	watches := regexp.MustCompile(`cache\.New\w*(Reflector|Informer)\w*\(|"k8s\.io/client-go/(informers|tools/watch|\w+/\w+informer)\b|/informers/externalversions|\.Watch\(\w+, metav1\.`)
 	found := false
 	for path, text := range documents(t, ".", ".go") {
+		if strings.HasSuffix(path, "_test.go") || !strings.Contains(text, "k8s.io/") { // much faster than the pattern
+			continue
+		}
 		switch match := watches.FindString(text); {
-		case match == "" || strings.HasSuffix(path, "_test.go"):
+		case match == "":
 		case strings.HasPrefix(path, home):
 			found = true
 		case strings.HasPrefix(path, "internal/") || strings.HasPrefix(path, "cmd/"):

@@ -10,8 +10,9 @@ RUN_TESTS := $(TEST_ENV) $(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 
 # The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
 # them so that they link faster. By default, a binary with the race detector sleeps for a second before it exits.
 RACE_TEST := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(RUN_TESTS) -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
-# The component suites in make test. They need only Envoy.
-SMOKE := ./test/component/features ./test/component/grpcroute
+# The component tests in make test. They need only Envoy, and cover what the demo omits: gRPC and Ingresses.
+SMOKE := -run '^(TestUnaryCalls|TestStandard|TestCertificates|TestDefaults|TestAuthentication)$$' \
+  ./test/component/grpcroute ./test/component/ingress
 # These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
 SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/diagnose/... \
   ./internal/envoy/bootstrap ./internal/envoy/mesh ./internal/envoy/route ./internal/envoy/stage \
@@ -74,7 +75,7 @@ component-programs: build envoy $(CLUSTER)
 
 .PHONY: compat-test
 compat-test: build envoy ## check compatibility with the releases (RECORD=1 records their names again)
-	$(TEST_ENV) $(GO) test -count=1 $(TEST_ARGS) -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run TestReleasedNames -record)
+	$(TEST_ENV) $(GO) test -count=1 $(TEST_ARGS) -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run 'TestReleasedNamesStillExist' -record)
 
 .PHONY: generator-test
 generator-test:
