@@ -177,8 +177,8 @@ func (tr tree) declarations(t *testing.T, pattern *regexp.Regexp) (specs []*ast.
 var promisedConstant = regexp.MustCompile(`^(discovery\.WireVersion|hcm\.(accessHeader|[A-Z]\w+Total|(Access|Egress)StatsPrefix)|` +
 	`(authpolicy|trafficpolicy|httprule|nginx)\.[dD]efault[A-Z]\w*)$`)
 
-// constants extracts the wire version, the header and the counters of denials in the mesh, and the defaults
-// of policies, routes and annotations that are not in a schema.
+// constants extracts the wire version, and the mesh's denial header and counters.
+// It also extracts the policy, route and annotation defaults that no schema states.
 func constants(t *testing.T, tr tree) names {
 	found := names{}
 	for _, spec := range tr.declarations(t, promisedConstant) {

@@ -13,7 +13,7 @@ import (
 type Source struct {
 	Kind             SourceKind `json:"kind"`
 	Paths            []string   `json:"paths,omitempty"`            // the files as given, or the manifest directory of an instance
-	Context          string     `json:"context,omitempty"`          // of the kubeconfig; empty with a pod's ServiceAccount
+	Context          string     `json:"context,omitempty"`          // the kubeconfig context; empty with a pod's ServiceAccount
 	ReleaseNamespace string     `json:"releaseNamespace,omitempty"` // set for a cluster
 }
 

@@ -1,6 +1,6 @@
-// Package workload explains the membership of pods in the mesh: their identity, mTLS mode and policies, and how the ports
-// of their Services are carried. It reads the Kubernetes API with the user's permissions, and reports a fact that it may
-// not read as unknown.
+// Package workload explains the membership of pods in the mesh: their identity, mTLS mode, policies and port protocols.
+// It reads the Kubernetes API with the user's permissions.
+// If a permission is missing, it reports the affected facts as unknown.
 package workload
 
 import (

@@ -59,7 +59,7 @@ type rig struct {
 	ports    map[string]int // the port of each backend, by name
 
 	objects     map[object.Key]object.Object
-	translation *analyze.Translation // of objects; nil until a trace needs it
+	translation *analyze.Translation // computed from objects; nil until a trace needs it
 }
 
 const base = `
