@@ -139,6 +139,9 @@ type Config struct {
 	Plan    *Plan         // if set, the checks before installation run instead
 	Timeout time.Duration // defaults to DefaultTimeout; checks whose facts arrive later are skipped
 
+	// Cache is an optional client of the same cluster. The certificates that it has cached are not read again.
+	Cache *remote.Installation
+
 	Connect func(p remote.Pod, port uint16) *inspect.Client // defaults to port forwarding
 	Now     func() time.Time                                // defaults to time.Now
 }
@@ -169,7 +172,10 @@ func Run(ctx context.Context, c Config) (Report, error) {
 	timeout := cmp.Or(c.Timeout, DefaultTimeout)
 	limited, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %s; raise --timeout", timeout))
 	defer cancel()
-	g := &gatherer{cluster: cluster, connect: c.Connect, facts: &facts{settings: settings{namespace: cluster.Namespace()}}}
+	g := &gatherer{
+		cluster: cluster, cache: cmp.Or(c.Cache, cluster), connect: c.Connect,
+		facts: &facts{settings: settings{namespace: cluster.Namespace()}},
+	}
 	gather, checks := g.gatherInstalled, installedChecks()
 	if c.Plan != nil {
 		g.settings, g.pre = plannedSettings(g.namespace, *c.Plan), true

@@ -34,6 +34,7 @@ const (
 type gatherer struct {
 	*facts
 	cluster *remote.Installation
+	cache   *remote.Installation
 	connect func(remote.Pod, uint16) *inspect.Client
 }
 

@@ -100,7 +100,10 @@ func (g *gatherer) referencedSecrets(ctx context.Context) ([]object.Key, error) 
 
 // certificate returns the first certificate of a TLS Secret, or nil if there is none.
 func (g *gatherer) certificate(ctx context.Context, namespace, name string) fact[*x509.Certificate] {
-	secret := get[corev1.Secret](ctx, g, core("secrets"), namespace, name)
+	secret := factOf(g.cache.CachedSecret(object.Key{Kind: object.Secret, Namespace: namespace, Name: name}), nil)
+	if secret.value == nil {
+		secret = get[corev1.Secret](ctx, g, core("secrets"), namespace, name)
+	}
 	if secret.value != nil {
 		for block, rest := pem.Decode(secret.value.Data[corev1.TLSCertKey]); block != nil; block, rest = pem.Decode(rest) {
 			if c, err := x509.ParseCertificate(block.Bytes); err == nil {

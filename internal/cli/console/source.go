@@ -186,7 +186,7 @@ func (s *source) traffic(ctx context.Context) (top.Report, error) {
 }
 
 func (s *source) checks(ctx context.Context) (check.Report, error) {
-	return check.Run(ctx, check.Config{Remote: s.instance.Remote})
+	return check.Run(ctx, check.Config{Remote: s.instance.Remote, Cache: s.instance.Cluster})
 }
 
 func (s *source) workloads(ctx context.Context, namespace string) (Workloads, error) {

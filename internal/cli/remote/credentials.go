@@ -9,58 +9,36 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source"
 )
 
 // parallelDownloads limits the load on the API server in place of the client's rate limit. At
 // 50 requests per second, 3,000 certificates would take a minute.
 const parallelDownloads = 16
 
-// credentialVersion identifies one version of a Secret or ConfigMap.
-type credentialVersion struct {
-	key             object.Key
-	resourceVersion string
-}
-
-func versionOf(kind object.Kind, item json.RawMessage) (credentialVersion, error) {
-	var o metav1.PartialObjectMetadata
-	err := json.Unmarshal(item, &o)
-	return credentialVersion{object.Key{Kind: kind, Namespace: o.Namespace, Name: o.Name}, o.ResourceVersion}, err
-}
-
 // listCredentials lists the names of all Secrets or ConfigMaps, and downloads the referenced ones unless they are cached.
-//
-// The metadata of an object that "kubectl apply" has written repeats the content in an annotation, which is discarded on
-// arrival. Only a Table without objects omits annotations, but it also omits namespaces and resource versions.
 func (i *Installation) listCredentials(
 	ctx context.Context, d object.Descriptor, referenced map[object.Key]bool,
 ) ([]json.RawMessage, error) {
 	if i.c.WithoutCredentials {
 		return nil, errWithoutCredentials
 	}
-	var versions []credentialVersion // in the order of items
-	items, err := i.list(ctx, listRequest{
-		path: source.ListPath(d, d.Resource.Version), selector: source.FieldSelector(d.Kind).String(),
-		timeout: largePageTimeout, metadataOnly: true,
-		reduce: func(item json.RawMessage) (json.RawMessage, error) {
-			v, err := versionOf(d.Kind, item)
-			if err != nil {
-				return nil, err
-			}
-			versions = append(versions, v)
-			return json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: v.key.Namespace, Name: v.key.Name}})
-		},
-	})
+	versions, err := i.credentialVersions(ctx, d)
 	if err != nil {
 		return nil, err
 	}
 	needed := map[credentialVersion]bool{}
-	for _, v := range versions {
+	items := make([]json.RawMessage, len(versions))
+	for n, v := range versions {
 		needed[v] = referenced[v.key]
+		items[n], err = json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: v.key.Namespace, Name: v.key.Name}})
+		if err != nil {
+			return nil, err
+		}
 	}
 	i.credentials.retain(d.Kind, needed)
 
@@ -100,6 +78,16 @@ func (i *Installation) credential(ctx context.Context, d object.Descriptor, v cr
 	}
 	i.credentials.put(received, items[0])
 	return items[0], nil
+}
+
+// CachedSecret returns a Secret that ListKinds has downloaded, if a watch shows that it has not changed since.
+// Otherwise it returns nil.
+func (i *Installation) CachedSecret(k object.Key) *corev1.Secret {
+	var secret corev1.Secret
+	if err := json.Unmarshal(i.credentials.get(i.watched.current(k)), &secret); err != nil {
+		return nil
+	}
+	return &secret
 }
 
 // credentialCache holds the referenced Secrets and ConfigMaps between lists. The zero value is empty.

@@ -4,10 +4,13 @@ package remote
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -24,6 +27,7 @@ import (
 )
 
 // secretTraffic counts the requests for Secrets, the uncompressed bytes of the responses, and the Secrets with content.
+// It ignores watches.
 type secretTraffic struct{ requests, bytes, contents atomic.Int64 }
 
 type countingTransport struct {
@@ -33,7 +37,7 @@ type countingTransport struct {
 
 func (c countingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := c.next.RoundTrip(r)
-	if err != nil || !strings.Contains(r.URL.Path, "/secrets") {
+	if err != nil || !strings.Contains(r.URL.Path, "/secrets") || r.URL.Query().Has("watch") {
 		return response, err
 	}
 	defer response.Body.Close()
@@ -48,13 +52,13 @@ func (c countingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// connectWithVerb returns a client for a user who has only one verb on Secrets.
+// connectWithVerb returns a client for a user who has only the given comma-separated verbs on Secrets.
 func connectWithVerb(t *testing.T, server *apiserver.Server, verb string, traffic *secretTraffic) *Installation {
 	t.Helper()
 	must.Get(server.Kubectl(t.Context(), "", "create", "clusterrole", verb, "--verb", verb, "--resource", "secrets,ingresses"))(t)
 	must.Get(server.Kubectl(t.Context(), "", "create", "clusterrolebinding", verb, "--clusterrole", verb, "--user", verb))(t)
 	wait.Until(t, "the role applies", func() bool {
-		_, err := server.Kubectl(t.Context(), "", "auth", "can-i", verb, "secrets", "--as", verb)
+		_, err := server.Kubectl(t.Context(), "", "auth", "can-i", strings.Split(verb, ",")[0], "secrets", "--as", verb)
 		return err == nil
 	})
 	config := rest.CopyConfig(server.Config)
@@ -79,6 +83,15 @@ func TestListKindsDownloadsOnlyReferencedSecretsFromAnAPIServer(t *testing.T) {
 	}
 	var traffic secretTraffic
 	lister, getter := connectWithVerb(t, server, "list", &traffic), connectWithVerb(t, server, "get", &traffic)
+
+	watcher := connectWithVerb(t, server, "list,watch", &traffic)
+	var watches sync.WaitGroup
+	t.Cleanup(watches.Wait)
+	watching, endWatches := context.WithCancel(t.Context())
+	defer endWatches()
+	spawn := func(task func(context.Context)) { watches.Go(func() { task(watching) }) }
+	lister.WatchCredentials(spawn) // the API server refuses these watches
+	watcher.WatchCredentials(spawn)
 
 	must.Get(server.Kubectl(t.Context(), "---\n"+ingress, "create", "-f", "-"))(t)
 	release := secret("release", "ignored")
@@ -108,6 +121,33 @@ func TestListKindsDownloadsOnlyReferencedSecretsFromAnAPIServer(t *testing.T) {
 	want["used"] = "second"
 	must.Get(secrets.Update(t.Context(), secret("used", "second"), metav1.UpdateOptions{}))(t)
 	expect("a new version", 1)
+
+	used := object.Key{Kind: object.Secret, Namespace: "default", Name: "used"}
+	if lister.CachedSecret(used) != nil {
+		t.Error("without a watch, a cached Secret counts as current")
+	}
+	secretValues(t, watcher)
+	wait.Until(t, "the watch has started", func() bool { return watcher.CachedSecret(used) != nil })
+	traffic.requests.Store(0)
+	must.Get(secrets.Update(t.Context(), secret("used", "third"), metav1.UpdateOptions{}))(t)
+	wait.Until(t, "the cached version is outdated", func() bool { return watcher.CachedSecret(used) == nil })
+	must.Get(secrets.Update(t.Context(), secret("unrelated-0", "changed"), metav1.UpdateOptions{}))(t)
+	must.NoError(t, secrets.Delete(t.Context(), "unrelated-1", metav1.DeleteOptions{}))
+	must.Get(secrets.Create(t.Context(), secret("absent", "created"), metav1.CreateOptions{}))(t)
+	want["used"] = "third"
+	want["absent"] = "created"
+	delete(want, "unrelated-1")
+	wait.Until(t, "the changes arrive", func() bool { return maps.Equal(want, secretValues(t, watcher)) })
+	if requests := traffic.requests.Load(); requests != 2 {
+		t.Errorf("with a watch: got %d requests, want two downloads and no list", requests)
+	}
+
+	endWatches()
+	watches.Wait()
+	must.Get(secrets.Update(t.Context(), secret("used", "fourth"), metav1.UpdateOptions{}))(t)
+	if got := secretValues(t, watcher)["used"]; got != "fourth" {
+		t.Errorf("after the watch has ended: got %q, want the new version", got)
+	}
 
 	if got := must.Get(getter.ListKinds(t.Context()))(t)[object.Secret]; got.NotListed == nil || len(got.Items) > 0 {
 		t.Errorf("without permission to list: got %+v, want only a reason", got)

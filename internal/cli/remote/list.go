@@ -7,6 +7,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/kube/liststream"
 )
@@ -37,39 +38,44 @@ func (i *Installation) List(ctx context.Context, path string) ([]json.RawMessage
 
 type listRequest struct {
 	path, selector string
-	timeout        time.Duration                                  // per page
-	reduce         func(json.RawMessage) (json.RawMessage, error) // applied to each item on arrival; may be nil
+	timeout        time.Duration // per page
 	metadataOnly   bool
 	unthrottled    bool // the caller limits the load itself
 }
 
 func (i *Installation) list(ctx context.Context, r listRequest) ([]json.RawMessage, error) {
 	var out []json.RawMessage
-	collect := func(item *json.RawMessage) (err error) {
-		if r.reduce != nil {
-			*item, err = r.reduce(*item)
-		}
+	_, err := i.visitList(ctx, r, func(item *json.RawMessage) error {
 		out = append(out, *item)
-		return err
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
+	return out, nil
+}
+
+// visitList visits the items of all pages as they arrive, and returns the list's resource version.
+func (i *Installation) visitList(ctx context.Context, r listRequest, visit func(*json.RawMessage) error) (string, error) {
 	for token := ""; ; {
-		next, err := i.listPage(ctx, r, token, collect)
+		page, err := i.listPage(ctx, r, token, visit)
 		switch {
 		case apierrors.IsForbidden(err):
-			return nil, &NotListedError{Reason: "you do not have permission to list it in all namespaces"}
+			return "", &NotListedError{Reason: "you do not have permission to list it in all namespaces"}
 		case apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err):
-			return nil, &NotListedError{Reason: "its CRD is not installed", NotInstalled: true}
+			return "", &NotListedError{Reason: "its CRD is not installed", NotInstalled: true}
 		case err != nil:
-			return nil, i.Explain(err, "list", r.path, "")
-		case next == "":
-			return out, nil
+			return "", i.Explain(err, "list", r.path, "")
+		case page.Continue == "":
+			return page.ResourceVersion, nil
 		}
-		token = next
+		token = page.Continue
 	}
 }
 
-// listPage visits the items of one page and returns the continue token of the next.
-func (i *Installation) listPage(ctx context.Context, r listRequest, token string, visit func(*json.RawMessage) error) (string, error) {
+func (i *Installation) listPage(
+	ctx context.Context, r listRequest, token string, visit func(*json.RawMessage) error,
+) (metav1.ListMeta, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	request := i.lists.Get().AbsPath(r.path).Param("limit", strconv.Itoa(pageSize))
@@ -87,9 +93,8 @@ func (i *Installation) listPage(ctx context.Context, r listRequest, token string
 	}
 	body, err := request.Stream(ctx)
 	if err != nil {
-		return "", err
+		return metav1.ListMeta{}, err
 	}
 	defer body.Close()
-	meta, err := liststream.Decode(body, func() *json.RawMessage { return new(json.RawMessage) }, visit)
-	return meta.Continue, err
+	return liststream.Decode(body, func() *json.RawMessage { return new(json.RawMessage) }, visit)
 }

@@ -42,7 +42,7 @@ func TestListKindsReadsOlderVersionsAndOnlyReferencedContent(t *testing.T) {
 	for kind, want := range map[object.Kind]string{
 		object.ReferenceGrant:   `[{"apiVersion":"` + group + `v1"}]`,
 		object.BackendTLSPolicy: `[{"apiVersion":"` + group + "v1" + policy + "]",
-		object.ConfigMap:        "[" + used + ` {"metadata":{"name":"other","namespace":"a"}}]`,
+		object.ConfigMap:        `[{"metadata":{"name":"other","namespace":"a"}} ` + used + "]",
 	} {
 		if items := fmt.Sprintf("%s", got[kind].Items); items != want || got[kind].NotListed != nil {
 			t.Errorf("%s: got %s (%v), want %s", kind, items, got[kind].NotListed, want)

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
 	"aether.io/aether/internal/process/inspect"
@@ -58,7 +59,10 @@ type Installation struct {
 	leases coordinationclient.LeaseInterface
 	lists  rest.Interface // has no timeout; each request sets its own
 
+	metadata    metadata.Interface
 	credentials credentialCache
+	watched     watchedVersions
+	spawnWatch  func(func(context.Context)) // nil before WatchCredentials
 }
 
 // New returns an Installation. It does not contact the API server.
@@ -83,7 +87,11 @@ func New(c Config) (*Installation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create the list client: %w", err)
 	}
-	return &Installation{c: c, lists: lists.RESTClient(), core: core, leases: leases.Leases(c.Namespace)}, nil
+	partial, err := metadata.NewForConfig(c.Client)
+	if err != nil {
+		return nil, fmt.Errorf("create the metadata client: %w", err)
+	}
+	return &Installation{c: c, lists: lists.RESTClient(), metadata: partial, core: core, leases: leases.Leases(c.Namespace)}, nil
 }
 
 // Location describes the namespace and context for use in messages.
