@@ -130,7 +130,7 @@ func (r *Recorder) deliver(ctx context.Context, w Written, repeat bool) bool {
 	for attempt := 1; r.limit.Wait(ctx) == nil; attempt++ {
 		// An attempt that timed out may still have created the Event.
 		err := r.write(ctx, w, repeat || attempt > 1)
-		if r.lastErr.Changed(err) && err != nil && ctx.Err() == nil {
+		if r.lastErr.Changed(err) && err != nil && ctx.Err() == nil && !namespaceDeleted(err) {
 			r.c.Log.Warn("cannot write Kubernetes Event", logkey.Reason, w.Reason, logkey.Error, err)
 		}
 		if err == nil {

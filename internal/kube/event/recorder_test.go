@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/kube/event"
 )
@@ -25,6 +26,7 @@ type sink struct {
 	events map[string]event.Written
 	writes map[string][]time.Time // by reason
 	fail   error
+	log    strings.Builder // the Recorder's
 }
 
 func (s *sink) Create(_ context.Context, w event.Written) error {
@@ -82,7 +84,7 @@ func withRecorder(t *testing.T, test func(*testing.T, *event.Recorder, *sink, *p
 	synctest.Test(t, func(t *testing.T) {
 		s := &sink{events: map[string]event.Written{}, writes: map[string][]time.Time{}}
 		metrics := prometheus.NewRegistry()
-		r, err := event.New(event.Config{Sink: s, Log: slog.New(slog.DiscardHandler), Registerer: metrics})
+		r, err := event.New(event.Config{Sink: s, Log: slog.New(slog.NewTextHandler(&s.log, nil)), Registerer: metrics})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -203,6 +205,25 @@ func TestOnlyTransientErrorsAreRetried(t *testing.T) {
 					t.Errorf("count = %d, want %d", got, tt.want)
 				}
 			})
+		})
+	}
+}
+
+func TestADeletedNamespaceCausesNoWarning(t *testing.T) {
+	terminating := apierrors.NewForbidden(corev1.Resource("events"), "", errors.New("being terminated"))
+	terminating.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: corev1.NamespaceTerminatingCause}}
+	for err, want := range map[error]bool{
+		terminating: false,
+		apierrors.NewNotFound(corev1.Resource("namespaces"), "shop"):                 false,
+		apierrors.NewForbidden(corev1.Resource("events"), "", errors.New("no role")): true,
+	} {
+		withRecorder(t, func(t *testing.T, r *event.Recorder, s *sink, _ *prometheus.Registry) {
+			s.set(err)
+			r.Record(rejected("a"))
+			advance(time.Minute)
+			if warned := s.log.Len() > 0; warned != want {
+				t.Errorf("%v: logged %q, want a warning = %t", err, s.log.String(), want)
+			}
 		})
 	}
 }

@@ -116,6 +116,11 @@ func series(w Written) *corev1.EventSeries {
 	return &corev1.EventSeries{Count: int32(w.Count), LastObservedTime: metav1.NewMicroTime(w.Last.Time)}
 }
 
+// namespaceDeleted reports whether a write failed because the Event's namespace is terminating or gone.
+func namespaceDeleted(err error) bool {
+	return apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) || apierrors.IsNotFound(err)
+}
+
 // permanent reports whether retrying cannot help, for example because the namespace is being deleted.
 func permanent(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
