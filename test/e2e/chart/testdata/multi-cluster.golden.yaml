@@ -999,10 +999,11 @@ spec:
             periodSeconds: 1
             failureThreshold: 60
             terminationGracePeriodSeconds: 1
+          # A rollout deletes an unready pod without waiting for its successor, so a slow answer must not count as a failure.
           readinessProbe:
             httpGet: {path: /readyz, port: health}
             periodSeconds: 2
-            timeoutSeconds: 2
+            timeoutSeconds: 10
             failureThreshold: 2
           livenessProbe:
             httpGet: {path: /healthz, port: health}
