@@ -45,8 +45,9 @@ func TestBackendImagesAreFoundInManifests(t *testing.T) {
 }
 
 func TestSuiteOutputIsParsed(t *testing.T) {
-	got, err := readResults(strings.NewReader("=== RUN   TestConformance\nconformance: PASS A\n    conformance: PASS no\nconformance: SKIP B\nconformance: FAIL C\n"))
-	want := results{passed: []string{"A"}, skipped: []string{"B"}, failed: []string{"C"}}
+	got, err := readResults(strings.NewReader("=== RUN   TestConformance\nconformance: PASS A\n    conformance: PASS no\nconformance: SKIP B\n" +
+		"    \tMessages: no address\nconformance: FAIL C\n"))
+	want := results{passed: []string{"A"}, skipped: []string{"B"}, failed: []string{"C"}, failures: []string{"Messages: no address"}}
 	if err != nil || !cmp.Equal(got, want, cmp.AllowUnexported(results{})) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}

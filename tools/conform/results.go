@@ -8,8 +8,14 @@ import (
 	"strings"
 )
 
-// results holds the names of a run's tests.
-type results struct{ passed, failed, skipped []string }
+// results holds the outcome of a run.
+type results struct {
+	passed, failed, skipped []string // the names of tests
+	failures                []string // the lines that match failureLine
+}
+
+// failureLine matches the lines that tell why a run failed, also outside a test.
+var failureLine = regexp.MustCompile(`^\s*(--- FAIL|panic|Error|Messages):|timeout while waiting`)
 
 // resultLine matches the line that the suite's hook prints after each test.
 var resultLine = regexp.MustCompile(`^conformance: (PASS|FAIL|SKIP) (\S+)$`)
@@ -20,6 +26,9 @@ func readResults(out io.Reader) (results, error) {
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, 16<<20) // lines can contain whole objects
 	for lines.Scan() {
+		if failureLine.Match(lines.Bytes()) {
+			r.failures = append(r.failures, strings.TrimSpace(lines.Text()))
+		}
 		m := resultLine.FindStringSubmatch(lines.Text())
 		switch {
 		case m == nil:

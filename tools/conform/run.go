@@ -17,6 +17,9 @@ import (
 // limit is the timeout of one run. A run takes up to about 12 minutes on two busy cores.
 const limit = time.Hour
 
+// maxFailureLines limits the lines of the log that an error quotes.
+const maxFailureLines = 8
+
 // Addresses for the static address tests. The usable one is the last in the pool, because the load
 // balancer controller allocates from the start.
 var (
@@ -73,7 +76,8 @@ func (r run) do(ctx context.Context) error {
 	}
 	got, err := readResults(io.TeeReader(out, log))
 	if err := errors.Join(err, cmd.Wait()); err != nil {
-		return fmt.Errorf("%w; failed: %s; log in %s", err, strings.Join(got.failed, ", "), r.log)
+		details := strings.Join(got.failures[:min(len(got.failures), maxFailureLines)], "\n> ")
+		return fmt.Errorf("%w; failed: %s; log in %s\n> %s", err, strings.Join(got.failed, ", "), r.log, details)
 	}
 	if len(got.passed) == 0 {
 		return fmt.Errorf("no test ran; log in %s", r.log)

@@ -5,8 +5,8 @@
 #
 # Each argument is a lane, whose targets run one after the other. Lanes run at the same time, and "--" waits
 # for them. Each line of output starts with the name of its stage. After a failure, the lanes that have
-# started finish, and nothing runs after the next "--". The output then ends with the first message of each failed
-# test, because a test's logs can fill the part of the output that a CI system shows.
+# started finish, and nothing runs after the next "--". The output then ends with the cause of each
+# failure, because a test's logs can fill the part of the output that a CI system shows.
 set -uo pipefail
 
 logs=$(mktemp -d)
@@ -26,6 +26,11 @@ clock() { printf '%3d:%02d' $(($1 / 60)) $(($1 % 60)); }
 
 failed() { grep -q 'FAILED$' "$results"; }
 
+# Prints the first messages of failed tests, or else the end of the log.
+cause() {
+	grep -aE -A2 --no-group-separator '^ *((===|---) FAIL|panic: )' "$1" || grep -av '^make\[' "$1" | tail -12
+}
+
 for argument in "$@" --; do
 	if [ "$argument" != -- ]; then
 		lane "$argument" &
@@ -38,6 +43,8 @@ printf '\n%-22s %6s %6s\n' stage start time
 cat "$results"
 printf '%-22s %6s %s\n' total '' "$(clock "$SECONDS")"
 if failed; then
-	grep -hE -A2 --no-group-separator '^ *(===|---) FAIL' "$logs"/*.log | cut -c1-200 | head -30
+	for stage in $(awk '/FAILED$/ { print $1 }' "$results"); do
+		cause "$logs/$stage.log" | cut -c1-200 | head -15
+	done
 	exit 1
 fi
