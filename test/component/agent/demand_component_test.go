@@ -68,7 +68,7 @@ func TestServicesBeyondTheBudgetLoadAtTheirFirstCall(t *testing.T) {
 				}
 				defer resp.Body.Close()
 				body, err := io.ReadAll(resp.Body)
-				return errors.Join(err, expect(string(body), fmt.Sprint(size)))
+				return errors.Join(err, expect(fmt.Sprintf("%s: %d %s", ip, resp.StatusCode, body), fmt.Sprintf("%s: 200 %d", ip, size)))
 			}
 			if !loaded("team-0/service-0/80") || loaded("zone/late-0/80") || loaded("tcp/10.95.0.2:80") {
 				t.Fatal("Envoy should have only the first Services")
