@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -27,7 +29,7 @@ func TestServicesBeyondTheBudgetLoadAtTheirFirstCall(t *testing.T) {
 	for name, collector := range map[string]string{"without a collector": "", "with a collector": "127.0.0.1:4317"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
-			c.serve()
+			stopCluster := c.serve()
 			r := &rig{node: newNode(t, c), cluster: c}
 			r.config.MemoryLimit, r.config.OTLP.Endpoint = 256<<20, collector // room for about 280 Services
 			r.client, r.web = r.newPod(), netns.New(t, r.config.NetnsDir)
@@ -73,6 +75,8 @@ func TestServicesBeyondTheBudgetLoadAtTheirFirstCall(t *testing.T) {
 			if !loaded("team-0/service-0/80") || loaded("zone/late-0/80") || loaded("tcp/10.95.0.2:80") {
 				t.Fatal("Envoy should have only the first Services")
 			}
+			stored := filepath.Join(r.config.LastGoodDir, "last-good")
+			before := must.Get(os.ReadFile(stored))(t)
 			must.NoError(t, errors.Join(post(late[0]), post(late[1])))
 			r.stopAgent()
 			must.NoError(t, errors.Join(post(late[0]), post(late[1])))
@@ -80,6 +84,27 @@ func TestServicesBeyondTheBudgetLoadAtTheirFirstCall(t *testing.T) {
 			go func() { waiting <- post(late[2]) }()
 			r.startAgent()
 			must.NoError(t, errors.Join(<-waiting, post(late[0]), post(late[1])))
+
+			// The Services stay captured if Envoy requests clusters that the agent has not stored, before the first plan.
+			r.stopAgent()
+			stopCluster() // without the stored Services, the first plan waits for the registrar
+			must.NoError(t, os.RemoveAll(filepath.Join(r.config.LastGoodDir, "registry")))
+			must.NoError(t, os.WriteFile(stored, before, 0o600))
+			r.startAgent()
+			r.await(t, "Envoy to connect", func() error {
+				state, err := get(admin, "envoy/stats?filter=^control_plane.connected_state$")
+				return errors.Join(err, expect(state, "control_plane.connected_state: 1\n"))
+			})
+			call := func(ip string) func() error {
+				return func() error {
+					_, err := get(clientIn(r.client, false), ip)
+					return err
+				}
+			}
+			stop := r.sustain(t, call(late[0]), call(late[1]))
+			c.serve()
+			r.awaitHealth(t, health.Ready, "")
+			stop()
 		})
 	}
 }

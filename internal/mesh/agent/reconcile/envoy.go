@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/mesh/agent/feed"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/agent/svidstore"
@@ -141,32 +142,35 @@ func (r *Reconciler) configureEnvoy(ctx context.Context, now time.Time) time.Tim
 
 // inherit takes over from an earlier process. It returns a test for the resources that the process left
 // in Envoy. Their destinations are captured from the start, so that a restart never empties the sets.
+//
+// The first plan can have more clusters than the earlier one, because Envoy has requested them or because they now fit
+// the budget. The test ignores clusters, since a connection waits for one that Envoy lacks.
 func (r *Reconciler) inherit() func([]resource.Name) bool {
 	held := r.c.Envoy.Held().Resources
 	r.planner.Retain(held)
 	names := resource.NamesOf(held...)
 	return func(needs []resource.Name) bool {
-		return !slices.ContainsFunc(needs, func(n resource.Name) bool {
+		return len(held) > 0 && !slices.ContainsFunc(needs, func(n resource.Name) bool {
 			_, found := slices.BinarySearchFunc(names, n, resource.Name.Compare)
-			return !found
+			return !found && n.TypeURL != envoy.ClusterType && n.TypeURL != envoy.EndpointType
 		})
 	}
 }
 
 // answerFeeds passes Envoy's state to the discovery clients.
-func (r *Reconciler) answerFeeds(envoy resource.Observed) {
+func (r *Reconciler) answerFeeds(observed resource.Observed) {
 	for len(r.sent) > 0 && r.sent[0].serial <= r.sender.Answered() {
 		r.answered, r.sent = r.sent[0].revision, r.sent[1:]
 	}
-	envoy.Version = "" // each feed has its own
+	observed.Version = "" // each feed has its own
 	if !r.c.ExternalCA {
-		envoy.Mesh.Issuers = r.withPlannedIssuers(envoy.Mesh.Issuers)
+		observed.Mesh.Issuers = r.withPlannedIssuers(observed.Mesh.Issuers)
 	}
-	status := feed.Status{Envoy: envoy, Answered: r.answered, Stalled: !r.planned || !envoy.EnvoyConnected}
+	status := feed.Status{Envoy: observed, Answered: r.answered, Stalled: !r.planned || !observed.EnvoyConnected}
 	r.c.Mesh.Report(status)
-	r.c.Registry.Report(feed.Status{Envoy: envoy})
-	envoy.Pending = r.unenforced() // the Node scope has no Envoy resources
-	r.c.Node.Report(feed.Status{Envoy: envoy, Answered: r.node.Revision})
+	r.c.Registry.Report(feed.Status{Envoy: observed})
+	observed.Pending = r.unenforced() // the Node scope has no Envoy resources
+	r.c.Node.Report(feed.Status{Envoy: observed, Answered: r.node.Revision})
 }
 
 // withPlannedIssuers adds the issuers of the SVIDs that Envoy has yet to get.
