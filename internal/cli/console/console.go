@@ -110,7 +110,7 @@ func (c *Console) startFeeds(spawn spawner) {
 	c.objects = newFeed(spawn, schedule{what: "the objects", interval: 2 * time.Minute}, c.loadObjects)
 	c.traffic = newFeed(spawn, schedule{what: "live traffic", interval: 2 * time.Second, linger: historyLength, rest: 1}, c.loadTraffic)
 	if s.onCluster() {
-		s.instance.Cluster.WatchCredentials(spawn)
+		s.instance.Cluster.WatchCredentials(spawn, c.objects.expire) // no status shows a renewed certificate
 		c.checks = newFeed(spawn, schedule{what: "the installation checks", interval: time.Minute, rest: 10}, stateless(s.checks))
 	}
 	c.workloads = feeds[string, Workloads]{limit: maxNamespaces, create: func(namespace string) *feed[Workloads] {

@@ -90,8 +90,10 @@ func TestListKindsDownloadsOnlyReferencedSecretsFromAnAPIServer(t *testing.T) {
 	watching, endWatches := context.WithCancel(t.Context())
 	defer endWatches()
 	spawn := func(task func(context.Context)) { watches.Go(func() { task(watching) }) }
-	lister.WatchCredentials(spawn) // the API server refuses these watches
-	watcher.WatchCredentials(spawn)
+	var changes atomic.Int64
+	changed := func() { changes.Add(1) }
+	lister.WatchCredentials(spawn, changed) // the API server refuses these watches
+	watcher.WatchCredentials(spawn, changed)
 
 	must.Get(server.Kubectl(t.Context(), "---\n"+ingress, "create", "-f", "-"))(t)
 	release := secret("release", "ignored")
@@ -144,6 +146,9 @@ func TestListKindsDownloadsOnlyReferencedSecretsFromAnAPIServer(t *testing.T) {
 
 	endWatches()
 	watches.Wait()
+	if got := changes.Load(); got != 1 {
+		t.Errorf("got %d notifications, want one for the downloaded Secret", got)
+	}
 	must.Get(secrets.Update(t.Context(), secret("used", "fourth"), metav1.UpdateOptions{}))(t)
 	if got := secretValues(t, watcher)["used"]; got != "fourth" {
 		t.Errorf("after the watch has ended: got %q, want the new version", got)

@@ -38,11 +38,15 @@ func (s versionSet) sorted() []credentialVersion {
 }
 
 // WatchCredentials makes ListKinds follow each list of Secrets or ConfigMaps with a watch, and list again only after that has
-// ended. Call it before ListKinds. spawn runs a watch in the background, and cancels its context to end it.
+// ended. Call it before ListKinds. spawn runs a watch in the background, and cancels its context to end it. changed is
+// called when an object that ListKinds has downloaded changes, and must not block.
 //
 // Even a list of metadata is too large to repeat, because "kubectl apply" and Argo CD copy an object's content into an
 // annotation. Only a Table without objects omits annotations, but it also omits namespaces and resource versions.
-func (i *Installation) WatchCredentials(spawn func(task func(context.Context))) { i.spawnWatch = spawn }
+func (i *Installation) WatchCredentials(spawn func(task func(context.Context)), changed func()) {
+	i.spawnWatch = spawn
+	i.credentialChanged = changed
+}
 
 // credentialVersions returns the current versions of all objects of a kind, sorted by key.
 func (i *Installation) credentialVersions(ctx context.Context, d object.Descriptor) ([]credentialVersion, error) {
@@ -88,7 +92,12 @@ func (i *Installation) watchVersions(ctx context.Context, d object.Descriptor, s
 		if !isObject { // an error, such as an expired resource version
 			return
 		}
-		i.watched.apply(event.Type, versionIn(d.Kind, o))
+		next := versionIn(d.Kind, o)
+		previous := i.watched.current(next.key)
+		i.watched.apply(event.Type, next)
+		if i.credentials.get(previous) != nil {
+			i.credentialChanged()
+		}
 	}
 }
 

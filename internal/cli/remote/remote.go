@@ -59,10 +59,11 @@ type Installation struct {
 	leases coordinationclient.LeaseInterface
 	lists  rest.Interface // has no timeout; each request sets its own
 
-	metadata    metadata.Interface
-	credentials credentialCache
-	watched     watchedVersions
-	spawnWatch  func(func(context.Context)) // nil before WatchCredentials
+	metadata          metadata.Interface
+	credentials       credentialCache
+	watched           watchedVersions
+	spawnWatch        func(func(context.Context)) // nil before WatchCredentials
+	credentialChanged func()
 }
 
 // New returns an Installation. It does not contact the API server.
