@@ -134,3 +134,19 @@ func TestCodesAreWellFormed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEmptyListenerMayStillServeAnInvalidRoute(t *testing.T) {
+	const invalid = `---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: shop}
+spec: {parentRefs: [{name: web}], rules: [{backendRefs: [{name: shop, port: 80, weight: ten}]}]}
+`
+	for route, want := range map[string]bool{"": false, invalid: true} {
+		list := run(t, config(code.Complete), gatewayOfOne+route)
+		n := slices.IndexFunc(list, func(f analyze.Finding) bool { return f.Code == code.NoRoutes })
+		if n < 0 || strings.Contains(list[n].Message, "last known good") != want {
+			t.Errorf("got %v, want %s with a caveat = %t", list, code.NoRoutes, want)
+		}
+	}
+}

@@ -104,9 +104,20 @@ func (a *analysis) lintGateway(k object.Key, o *gatewayv1.Gateway) {
 	}
 	for i, l := range v.Listeners {
 		if l.AttachedRoutes == 0 && a.hasAllRoutes(l.SupportedKinds) && isTrue(l.Conditions, string(gatewayv1.ListenerConditionAccepted)) && !conflicts(l.Conditions) {
-			a.report(k, code.NoRoutes, fmt.Sprintf("spec.listeners[%d]", i), "no route is attached to listener %s: %s", l.Name, withoutRoutes(o.Spec.Listeners[i].Protocol))
+			a.report(k, code.NoRoutes, fmt.Sprintf("spec.listeners[%d]", i), "no route is attached to listener %s: %s%s",
+				l.Name, withoutRoutes(o.Spec.Listeners[i].Protocol), a.invalidRouteCaveat())
 		}
 	}
+}
+
+// invalidRouteCaveat qualifies a statement about a listener's traffic if the analysis has left out a route.
+func (a *analysis) invalidRouteCaveat() string {
+	for k := range a.rejected {
+		if isRoute(k.Kind) {
+			return ", unless the last known good version of an invalid route is still in effect"
+		}
+	}
+	return ""
 }
 
 // withoutRoutes describes what happens to the traffic of a listener without routes.

@@ -58,7 +58,8 @@ func (a *attempt) addInputNotes() {
 		a.note("the installation's trust domain cannot be read, and is assumed to be %s", a.installation.trustDomain())
 	}
 	if len(invalid) > 0 {
-		a.note(`invalid documents are left out: %s; run "aetherctl analyze" for details`, report.Abbreviate(slices.Compact(invalid)))
+		a.note(`invalid documents are left out: %s; proxies may still serve their last known good versions; `+
+			`run "aetherctl analyze" for details`, report.Abbreviate(slices.Compact(invalid)))
 	}
 	if len(unlisted) > 0 {
 		a.note("the result may be wrong, because these kinds cannot be listed: %s", report.Abbreviate(unlisted))
