@@ -36,7 +36,7 @@ func ExitStatus(ran *cobra.Command, err error) int {
 func NewCommand(env Environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:           "aetherctl",
-		Short:         "Run and inspect Aether, a Kubernetes gateway built on stock Envoy",
+		Short:         "Run and inspect Aether, a Kubernetes gateway and service mesh on stock Envoy",
 		Version:       version.Get().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

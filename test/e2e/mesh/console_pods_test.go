@@ -164,7 +164,7 @@ func TestPodsConsole(t *testing.T) {
 	must.NoError(t, clientcmd.WriteToFile(*config, kubeconfig))
 	w.URL, _ = console.Start(t, exec.Command(filepath.Join(r.Programs, "aetherctl"), "console", "--kubeconfig", kubeconfig))
 	w.Visit("", "you need permission to list pods in namespace aether-system", "No problems in the parts that were read")
-	w.Visit("mesh?namespace=shop", "4 pods in the mesh", "Cannot read live traffic", "Traffic is not being measured", "Services without a ready endpoint: idle.")
+	w.Visit("mesh?namespace=shop", "4 pods in the mesh", "Cannot read live traffic", "No traffic data is available", "Services without a ready endpoint: idle.")
 }
 
 // saveScreenshot waits until the page has enough data to look like one in use.
