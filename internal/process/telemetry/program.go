@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/otlpflag"
@@ -35,6 +36,7 @@ func (p Program) Run(ctx context.Context, out io.Writer, serve func(context.Cont
 	}
 	local := slog.NewJSONHandler(out, &slog.HandlerOptions{Level: level}).WithAttrs([]slog.Attr{slog.String(logkey.Component, p.Component)})
 	metrics := prometheus.NewRegistry()
+	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	t, err := New(p.config(metrics, slog.New(local))) //nolint:contextcheck // Shutdown stops the goroutines that New starts
 	if err != nil {
 		return err

@@ -164,4 +164,12 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 		missing = unexported(queries, pages)
 		return len(missing) == 0
 	})
+	for job, port := range ports {
+		page := r.page(t.Context(), port, "/metrics")
+		for _, metric := range []string{"go_goroutines", "process_open_fds"} {
+			if n := strings.Count(page, "\n"+metric+" "); n != 1 {
+				t.Errorf("%s has %d series of %s, want 1", job, n, metric)
+			}
+		}
+	}
 }
