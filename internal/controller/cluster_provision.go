@@ -44,7 +44,7 @@ func (k *cluster) setupProvisioning() error {
 	k.platform.provisioner = provisionerFanout{provisioner, finalizers, k.projection}
 	k.platform.addLeader("provisioning", provisioner.Run)
 	k.platform.addLeader("GatewayClass finalizers", finalizers.Run)
-	return nil
+	return k.cfg.Metrics.Register(provisioner.Collector())
 }
 
 // obsoleteBundles returns the namespaces whose trust bundle the controller should delete. Without

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/run"
@@ -16,6 +18,9 @@ const servingPath = "/servingz"
 
 // servers returns the servers for inspection, drain requests, probes and metrics.
 func (p *proxy) servers() ([]run.Part, error) {
+	if err := p.c.Metrics.Register(p.servingGauge()); err != nil {
+		return nil, err
+	}
 	pages := map[string]inspect.Page{ // without the local secrets
 		inspect.ResourcesPath: func(*http.Request) (any, error) { return inspect.Resources("", p.secrets.Held().Resources), nil },
 	}
@@ -55,4 +60,15 @@ func (p *proxy) serving() health.State {
 		return p.streamState()
 	}
 	return p.state()
+}
+
+// servingGauge exports the result of the readiness probe.
+func (p *proxy) servingGauge() prometheus.Collector {
+	opts := prometheus.GaugeOpts{Name: "aether_proxy_serving", Help: "1 if the proxy passes its readiness probe, otherwise 0."}
+	return prometheus.NewGaugeFunc(opts, func() float64 {
+		if p.serving().State == health.NotReady {
+			return 0
+		}
+		return 1
+	})
 }

@@ -7,6 +7,53 @@
   annotations:
     summary: No Aether controller is running or can be scraped. Proxies get no route or endpoint updates, and new proxies cannot start.
     first_step: kubectl --namespace ${NAMESPACE} describe pods --selector app.kubernetes.io/component=controller
+# A pod that is deleted or unscheduled has no series at all. Proxies of 0.3.0 and earlier lack aether_proxy_serving.
+- alert: AetherNoProxyServing
+  expr: |
+    absent(
+      up{${RELEASE}, job="aether-shared-proxy"} == 1
+      unless on (pod) aether_proxy_serving{${RELEASE}, job="aether-shared-proxy"} == 0
+    )
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: No shared Aether proxy is ready, or none can be scraped. Without one, all shared Gateways and their Ingresses are down.
+    first_step: kubectl --namespace ${NAMESPACE} describe deployments,pods --selector app.kubernetes.io/component=shared-proxy
+- alert: AetherDedicatedGatewayDown
+  expr: max by (gateway_namespace, gateway) (aether_dedicated_gateway_ready{${RELEASE}, job="aether-controller"}) == 0
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: Gateway {{ $labels.gateway_namespace }}/{{ $labels.gateway }} has no ready dedicated proxy.
+    first_step: kubectl --namespace {{ $labels.gateway_namespace }} describe deployments,pods --selector app.kubernetes.io/component=dedicated-proxy
+- alert: AetherRegistrarDown
+  expr: absent(up{${RELEASE}, job="aether-registrar"} == 1)
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: No Aether registrar is running or can be scraped. Without one, the mesh gets no endpoint updates.
+    first_step: kubectl --namespace ${NAMESPACE} describe deployments,pods --selector app.kubernetes.io/component=registrar
+- alert: AetherAgentsDown
+  expr: absent(up{${RELEASE}, job="aether-agent"} == 1)
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: No Aether agent is running or can be scraped. Without agents, mesh traffic fails.
+    first_step: kubectl --namespace ${NAMESPACE} describe daemonset aether-agent
+- alert: AetherNodeWithoutAgent
+  expr: max by (pod_node) (aether_mesh_pods_without_agent{${RELEASE}, job="aether-controller"}) > 0
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: Node {{ $labels.pod_node }} runs pods of the mesh, but no Aether agent. Their connections fail or are not protected.
+    first_step: aetherctl check --release-namespace ${NAMESPACE}
+- alert: AetherPodDown
+  expr: max by (job, namespace, pod, node) (up{${RELEASE}, job=~"aether-(controller|shared-proxy|dedicated-proxy|agent|registrar)"}) == 0
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: Aether pod {{ $labels.namespace }}/{{ $labels.pod }} is down or cannot be scraped.
+    first_step: kubectl --namespace {{ $labels.namespace }} describe pod {{ $labels.pod }}
 - alert: AetherNoLeader
   expr: max(aether_leader{${RELEASE}, job="aether-controller"}) == 0
   for: 5m

@@ -60,6 +60,18 @@ spec:
   | replace "${WORKLOAD_SVID_SECONDS}" (mustDateModify (ternary (.Values.spire.svidTtl | default "1h") .Values.discovery.svidTtl .Values.spire.enabled) $epoch | unixEpoch)
   | replace "${SVID_SECONDS}" (mustDateModify .Values.discovery.svidTtl $epoch | unixEpoch) | replace "${WEBHOOK_SECONDS}" $webhookSeconds | fromYamlArray }}
 {{- $disabled := $monitoring.prometheusRule.disabledAlerts | default list }}
+{{- /* Omit the alerts about missing pods for components that the values disable. */}}
+{{- if and (eq (toString .Values.sharedProxy.replicas) "0") (not (.Values.sharedProxy.autoscaling).enabled) }}
+{{- $disabled = append $disabled "AetherNoProxyServing" }}
+{{- end }}
+{{- if not (include "aether.dedicated" .) }}
+{{- $disabled = append $disabled "AetherDedicatedGatewayDown" }}
+{{- end }}
+{{- if not (include "aether.mesh" .) }}
+{{- $disabled = concat $disabled (list "AetherRegistrarDown" "AetherAgentsDown" "AetherNodeWithoutAgent") }}
+{{- else if eq (toString (.Values.mesh.registrar).replicas) "0" }}
+{{- $disabled = append $disabled "AetherRegistrarDown" }}
+{{- end }}
 {{- $rules := list }}
 {{- $unknown := $disabled }}
 {{- range $alerts }}

@@ -77,15 +77,16 @@ type Config struct {
 
 // Service handles the requests. It is safe for concurrent use.
 type Service struct {
-	c        Config
-	agentID  string // the SPIFFE ID of all agents
-	requests *prometheus.CounterVec
+	c         Config
+	agentID   string // the SPIFFE ID of all agents
+	requests  *prometheus.CounterVec
+	agentless *prometheus.GaugeVec // written only by Sweep
 
 	mu      sync.Mutex // makes looking up and creating a bucket atomic
 	buckets *lru.Cache // maps a bucketKey to its *rate.Limiter
 }
 
-// New validates c, registers the metric and returns a Service.
+// New validates c, registers the metrics and returns a Service.
 func New(c Config) (*Service, error) {
 	if c.Objects == nil || c.Gateways == nil || c.CA == nil || c.Conditions == nil || c.Denials == nil || c.Warn == nil {
 		return nil, errors.New("enrollment: Objects, Gateways, CA, Conditions, Denials and Warn are required")
@@ -98,8 +99,11 @@ func New(c Config) (*Service, error) {
 	s := &Service{c: c, agentID: agent.String(), buckets: lru.New(maxBuckets), requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "aether_mesh_workload_requests_total", Help: "Requests from agents to sign a pod's SVID, write its Meshed condition or record an Event, by method and gRPC status code.",
 	}, []string{"method", "code"})}
+	s.agentless = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "aether_mesh_pods_without_agent", Help: "Running pods that need an agent, on each node that has none. Only the leader reports it.",
+	}, []string{"pod_node"})
 	if c.Registerer != nil {
-		if err := c.Registerer.Register(s.requests); err != nil {
+		if err := errors.Join(c.Registerer.Register(s.requests), c.Registerer.Register(s.agentless)); err != nil {
 			return nil, fmt.Errorf("register enrollment metrics: %w", err)
 		}
 	}

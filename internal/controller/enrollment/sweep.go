@@ -24,11 +24,13 @@ const (
 // never changes whether peers use mutual TLS. Only the leader runs it. agentNodes returns the nodes on which
 // an agent or its Envoy runs, or false while they are unknown.
 func (s *Service) Sweep(ctx context.Context, agentNodes func() (map[string]bool, bool)) error {
+	defer s.agentless.Reset()
 	var since map[string]time.Time
 	for run.Sleep(ctx, sweepInterval) == nil {
 		served, known := agentNodes()
 		if !known || !s.c.Objects.Synced() || s.isRemoving() { // a removal clears the conditions itself
 			since = nil
+			s.agentless.Reset()
 			continue
 		}
 		since = s.sweep(ctx, served, since)
@@ -41,6 +43,7 @@ func (s *Service) sweep(ctx context.Context, served map[string]bool, before map[
 	ctx, cancel := context.WithTimeout(ctx, sweepInterval) // served is outdated by then
 	defer cancel()
 	since, now := map[string]time.Time{}, time.Now()
+	affected := map[string]int{}
 	var failure error
 	for _, o := range s.c.Objects.Select(object.Pod, func(o object.Object) bool {
 		pod, is := o.(*corev1.Pod)
@@ -51,6 +54,9 @@ func (s *Service) sweep(ctx context.Context, served map[string]bool, before map[
 		if since[node] = before[node]; since[node].IsZero() {
 			since[node] = now
 		}
+		if conditionOf(pod).Meshed || s.checkBelongs(pod) == nil {
+			affected[node]++
+		}
 		if now.Sub(since[node]) >= agentGrace && ctx.Err() == nil {
 			if err := s.reportWithoutAgent(ctx, pod); err != nil && ctx.Err() == nil {
 				failure = err
@@ -59,6 +65,14 @@ func (s *Service) sweep(ctx context.Context, served map[string]bool, before map[
 	}
 	if failure != nil {
 		s.c.Log.Warn("cannot report the pods of a node without an agent; retrying", logkey.Error, failure)
+	}
+	for node := range before {
+		if affected[node] == 0 {
+			s.agentless.DeleteLabelValues(node)
+		}
+	}
+	for node, pods := range affected {
+		s.agentless.WithLabelValues(node).Set(float64(pods))
 	}
 	return since
 }

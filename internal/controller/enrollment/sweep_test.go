@@ -3,6 +3,8 @@ package enrollment_test
 import (
 	"context"
 	"errors"
+	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"aether.io/aether/internal/controller/enrollment"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/test/framework/must"
 )
 
 func (r *rig) Select(_ object.Kind, keep func(object.Object) bool) []object.Object {
@@ -76,4 +79,35 @@ func TestSweepOfANodeWithoutAnAgent(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestMetricCountsPodsWithoutAnAgent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}}
+		r.pod.Status.ContainerStatuses = []corev1.ContainerStatus{{State: running}}
+		var got []float64
+		record := func() {
+			pods := 0.0
+			for _, family := range must.Get(r.metrics.Gather())(t) {
+				m := family.GetMetric()[0]
+				if family.GetName() == "aether_mesh_pods_without_agent" && m.GetLabel()[0].GetName() == "pod_node" {
+					pods = m.GetGauge().GetValue()
+				}
+			}
+			got = append(got, pods)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 55*time.Second)
+		defer cancel()
+		// Of five sweeps, the second finds an agent, and the third an unmanaged namespace.
+		err := r.Sweep(ctx, func() (map[string]bool, bool) {
+			record()
+			r.labels = map[string]string{mesh.ManagedLabel: strconv.FormatBool(len(got) != 3)}
+			return map[string]bool{"node-1": len(got) == 2}, true
+		})
+		record() // a former leader reports nothing
+		if want := []float64{0, 1, 0, 0, 1, 0}; !errors.Is(err, context.DeadlineExceeded) || !slices.Equal(got, want) {
+			t.Errorf("got %v and %v, want %v", got, err, want)
+		}
+	})
 }

@@ -23,7 +23,7 @@ import (
 
 func TestAlertsFireAsSpecified(t *testing.T) {
 	const file = "alerts_test.yaml"
-	rules := monitoring.Rules(t, render(t, "--set", monitoring.Values))
+	rules := monitoring.Rules(t, render(t, "--set", monitoring.Values+",mesh.enabled=true"))
 	text, err := os.ReadFile(filepath.Join("testdata", file))
 	if err != nil {
 		t.Fatal(err)
@@ -55,6 +55,31 @@ func TestAlertsFollowValues(t *testing.T) {
 	for _, r := range rules {
 		if r.Alert == "AetherCAExpiring" || r.Labels["team"] != "edge" || !strings.Contains(r.Expr, want[r.Alert]) {
 			t.Errorf("%+v", r)
+		}
+	}
+}
+
+func TestDisabledComponentsDoNotAlert(t *testing.T) {
+	const all = monitoring.Values + ",mesh.enabled=true"
+	rules := monitoring.Rules(t, render(t, "--set", all))
+	for values, want := range map[string][]string{
+		"sharedProxy.replicas=0":          {"AetherNoProxyServing"},
+		"sharedProxy.replicas=null":       nil,
+		"dedicatedGateways.enabled=false": {"AetherDedicatedGatewayDown"},
+		"mesh.enabled=false":              {"AetherRegistrarDown", "AetherAgentsDown", "AetherNodeWithoutAgent"},
+		"mesh.registrar.replicas=0":       {"AetherRegistrarDown"},
+
+		"sharedProxy.replicas=0,sharedProxy.autoscaling.enabled=true": nil,
+	} {
+		remaining := monitoring.Rules(t, render(t, "--set", all, "--set", values))
+		var omitted []string
+		for _, rule := range rules {
+			if !slices.ContainsFunc(remaining, func(r monitoring.Rule) bool { return r.Alert == rule.Alert }) {
+				omitted = append(omitted, rule.Alert)
+			}
+		}
+		if !slices.Equal(omitted, want) {
+			t.Errorf("%s omits %v, want %v", values, omitted, want)
 		}
 	}
 }

@@ -110,11 +110,12 @@ func (r *rig) startMeshPrograms() (registrar, agent int) {
 func TestMonitoringUsesExportedMetrics(t *testing.T) {
 	r := newRig(t)
 	helm := must.Get(build.Helm("../../..").Find(must.Get(build.Cache())(t)))(t)
-	rendered := string(must.Get(exec.CommandContext(t.Context(), helm, "template", "../../../charts/aether", "--set", monitoring.Values).Output())(t))
+	template := exec.CommandContext(t.Context(), helm, "template", "../../../charts/aether", "--set", monitoring.Values+",mesh.enabled=true")
+	rendered := string(must.Get(template.Output())(t))
 	queries := monitoring.DashboardQueries(t, rendered)
 	for _, rule := range monitoring.Rules(t, rendered) {
-		// This test's registrar uses the kubernetes backend, which does not export the etcd backend's metrics.
-		if !strings.Contains(rule.Expr, "aether_registrar_etcd_failing") {
+		// This test's cluster has no etcd backend, dedicated Gateway or meshed pod, so their metrics have no series.
+		if !slices.Contains([]string{"AetherMultiClusterDegraded", "AetherDedicatedGatewayDown", "AetherNodeWithoutAgent"}, rule.Alert) {
 			queries = append(queries, rule.Expr)
 		}
 	}

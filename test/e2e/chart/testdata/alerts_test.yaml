@@ -15,6 +15,110 @@ tests:
       - expr: 'count by (release_namespace) (ALERTS{alertname="AetherControllerDown", alertstate="firing"})'
         eval_time: 16m
         exp_samples: [{labels: '{release_namespace="aether-system"}', value: 1}]
+  # The last shared-proxy target fails, and then vanishes.
+  - interval: 1m
+    input_series:
+      - {series: 'up{release_namespace="aether-system", job="aether-shared-proxy", pod="a"}', values: 1x9 0x9 stale}
+      - {series: 'up{release_namespace="aether-system", job="aether-shared-proxy", pod="b"}', values: 0x9 stale}
+      - {series: 'up{release_namespace="other", job="aether-shared-proxy", pod="other"}', values: 1x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherNoProxyServing", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherNoProxyServing", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: 'count(ALERTS{alertname="AetherNoProxyServing", alertstate="firing"})'
+        eval_time: 30m
+        exp_samples: [{labels: '{}', value: 1}]
+  # The last registrar target fails, and then vanishes.
+  - interval: 1m
+    input_series:
+      - {series: 'up{release_namespace="aether-system", job="aether-registrar", pod="a"}', values: 1x9 0x9 stale}
+      - {series: 'up{release_namespace="aether-system", job="aether-registrar", pod="b"}', values: 0x9 stale}
+      - {series: 'up{release_namespace="other", job="aether-registrar", pod="other"}', values: 1x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherRegistrarDown", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherRegistrarDown", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: 'count(ALERTS{alertname="AetherRegistrarDown", alertstate="firing"})'
+        eval_time: 30m
+        exp_samples: [{labels: '{}', value: 1}]
+  # The last agent target fails, and then vanishes.
+  - interval: 1m
+    input_series:
+      - {series: 'up{release_namespace="aether-system", job="aether-agent", pod="a"}', values: 1x9 0x9 stale}
+      - {series: 'up{release_namespace="aether-system", job="aether-agent", pod="b"}', values: 0x9 stale}
+      - {series: 'up{release_namespace="other", job="aether-agent", pod="other"}', values: 1x30}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherAgentsDown", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherAgentsDown", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: 'count(ALERTS{alertname="AetherAgentsDown", alertstate="firing"})'
+        eval_time: 30m
+        exp_samples: [{labels: '{}', value: 1}]
+  # The proxies can be scraped, but none is ready.
+  - interval: 1m
+    input_series:
+      - {series: 'up{release_namespace="aether-system", job="aether-shared-proxy", pod="a"}', values: 1x20}
+      - {series: 'up{release_namespace="aether-system", job="aether-shared-proxy", pod="b"}', values: 1x20}
+      - {series: 'aether_proxy_serving{release_namespace="aether-system", job="aether-shared-proxy", pod="a"}', values: 0x20}
+      - {series: 'aether_proxy_serving{release_namespace="aether-system", job="aether-shared-proxy", pod="b"}', values: 1x9 0x10}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherNoProxyServing", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherNoProxyServing", alertstate="firing"})'
+        eval_time: 13m
+        exp_samples: [{labels: '{}', value: 1}]
+  # New and deleted Gateways do not alert.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_dedicated_gateway_ready{release_namespace="aether-system", job="aether-controller", gateway_namespace="shop", gateway="web"}', values: 1x4 0x15}
+      - {series: 'aether_dedicated_gateway_ready{release_namespace="aether-system", job="aether-controller", gateway_namespace="shop", gateway="new"}', values: 0x3 1x15}
+      - {series: 'aether_dedicated_gateway_ready{release_namespace="aether-system", job="aether-controller", gateway_namespace="shop", gateway="deleted"}', values: 1 0 stale}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherDedicatedGatewayDown", alertstate="firing"})'
+        eval_time: 8m
+        exp_samples: []
+      - expr: 'count by (gateway) (ALERTS{alertname="AetherDedicatedGatewayDown", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: [{labels: '{gateway="web"}', value: 1}]
+  # Replacing an agent does not alert.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_mesh_pods_without_agent{release_namespace="aether-system", job="aether-controller", pod_node="a"}', values: 3x10}
+      - {series: 'aether_mesh_pods_without_agent{release_namespace="aether-system", job="aether-controller", pod_node="b"}', values: 3x2 stale}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherNodeWithoutAgent", alertstate="firing"})'
+        eval_time: 4m
+        exp_samples: []
+      - expr: 'count by (pod_node) (ALERTS{alertname="AetherNodeWithoutAgent", alertstate="firing"})'
+        eval_time: 6m
+        exp_samples: [{labels: '{pod_node="a"}', value: 1}]
+  # A pod of each component is down. A restart or a deletion does not alert.
+  - interval: 1m
+    input_series:
+      - {series: 'up{release_namespace="aether-system", job="aether-controller", pod="down"}', values: 0x15}
+      - {series: 'up{release_namespace="aether-system", job="aether-shared-proxy", pod="down"}', values: 0x15}
+      - {series: 'up{release_namespace="aether-system", job="aether-dedicated-proxy", pod="down"}', values: 0x15}
+      - {series: 'up{release_namespace="aether-system", job="aether-agent", pod="down"}', values: 0x15}
+      - {series: 'up{release_namespace="aether-system", job="aether-registrar", pod="down"}', values: 0x15}
+      - {series: 'up{release_namespace="aether-system", job="aether-agent", pod="restarted"}', values: 0x3 1x12}
+      - {series: 'up{release_namespace="aether-system", job="aether-agent", pod="deleted"}', values: 0x3 stale}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherPodDown", alertstate="firing"})'
+        eval_time: 9m
+        exp_samples: []
+      - expr: 'count by (pod) (ALERTS{alertname="AetherPodDown", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: [{labels: '{pod="down"}', value: 5}]
   # A failover does not alert.
   - interval: 1m
     input_series:
