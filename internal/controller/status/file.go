@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -19,7 +20,11 @@ import (
 
 // Files is a Sink that writes one YAML file per object: <dir>/<kind>/<namespace>/<name>.yaml, or
 // <dir>/<kind>/<name>.yaml for cluster-scoped kinds. It replaces files atomically.
-type Files struct{ dir string }
+type Files struct {
+	dir string
+	// dirs is held for reading while a write needs its directory, and for writing to remove a directory.
+	dirs sync.RWMutex
+}
 
 // NewFiles returns a sink that creates dir on its first write.
 func NewFiles(dir string) *Files { return &Files{dir: dir} }
@@ -47,6 +52,8 @@ func (f *Files) Write(_ context.Context, d Document) (wrote bool, err error) {
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, data) {
 		return false, nil
 	}
+	f.dirs.RLock()
+	defer f.dirs.RUnlock()
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return false, err
 	}
@@ -61,34 +68,53 @@ func (f *Files) Write(_ context.Context, d Document) (wrote bool, err error) {
 	return err == nil, err
 }
 
-// Remove deletes the object's file if it exists.
+// Remove deletes the object's file if it exists, and its namespace's directory if that is then empty.
 func (f *Files) Remove(_ context.Context, k object.Key, _ types.UID) error {
 	if err := os.Remove(f.path(k)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return nil
+	return f.prune(filepath.Dir(f.path(k)))
 }
 
-// KeepOnly deletes every file in the directory except the status files of keys.
+// prune removes dir if it is the empty directory of a namespace. The few directories of kinds stay.
+func (f *Files) prune(dir string) error {
+	if filepath.Join(dir, "..", "..") != filepath.Clean(f.dir) {
+		return nil
+	}
+	f.dirs.Lock()
+	defer f.dirs.Unlock()
+	err := os.Remove(dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist) { // ErrExist includes ENOTEMPTY
+		return nil
+	}
+	return err
+}
+
+// KeepOnly deletes every file in the directory except the status files of keys, and all empty directories of namespaces.
 func (f *Files) KeepOnly(_ context.Context, keys []object.Key) error {
 	keep := make(map[string]bool, len(keys))
 	for _, k := range keys {
 		keep[f.path(k)] = true
 	}
 	var errs []error
-	var stale []string
+	var stale, dirs []string
 	err := filepath.WalkDir(f.dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			errs = append(errs, err)
-		case !d.IsDir() && !keep[path]:
+		case d.IsDir():
+			dirs = append(dirs, path)
+		case !keep[path]:
 			stale = append(stale, path)
 		}
 		return nil
 	})
 	for _, path := range stale {
 		errs = append(errs, os.Remove(path))
+	}
+	for _, dir := range dirs {
+		errs = append(errs, f.prune(dir))
 	}
 	return errors.Join(append(errs, err)...)
 }
