@@ -162,6 +162,18 @@ func TestPagesNamedInCodeExist(t *testing.T) {
 	}
 }
 
+// Helm 3.14 assumes a Kubernetes version that the charts reject.
+func TestDocumentedHelmTemplatesNameAKubernetesVersion(t *testing.T) {
+	command := regexp.MustCompile(`helm template \S+ charts/.*`)
+	for page, text := range documents(t, ".", ".md") {
+		for _, line := range command.FindAllString(text, -1) {
+			if !strings.Contains(line, "--kube-version") {
+				t.Errorf("%s: add --kube-version to %q", page, line)
+			}
+		}
+	}
+}
+
 // Users know versions. They can look up neither a commit nor the goals that the project had.
 func TestUserPagesNameVersions(t *testing.T) {
 	pages := documents(t, "docs", ".md", ".svg")

@@ -41,7 +41,8 @@ func checkConflicts(f *facts, v *verdict) {
 		case o.Name == mesh.RemovalConfigMap:
 			v.warn("%s remains from an interrupted removal, and keeps all pods out of the mesh", f.qualified(o.kind, o.Name)).fix(`finish the removal with "aetherctl mesh remove"`)
 		case o.Annotations[helmNamespaceAnnotation] != f.namespace:
-			v.fail("remains from an earlier installation, and Helm will not adopt it").about(o.kind + " " + o.Name).fix("delete it, or pass --take-ownership to helm install")
+			v.fail("remains from an earlier installation, and Helm will not adopt it").about(o.kind + " " + o.Name).
+				fix("delete it, or pass --take-ownership to helm install (Helm 3.17 or newer)")
 		}
 	}
 	v.ok("no other release or leftover object conflicts with a release in namespace %s", f.namespace)
@@ -55,7 +56,8 @@ func checkPlannedClass(f *facts, v *verdict) {
 	case c.DeletionTimestamp != nil:
 		v.warn("GatewayClass %s is being deleted", c.Name).fix(`see "Recover a deleted GatewayClass" in docs/operations/upgrade.md`)
 	case c.Annotations[helmNamespaceAnnotation] != f.namespace:
-		v.warn("GatewayClass %s exists, and Helm will not adopt it", c.Name).fix("set gatewayClass.create=false, or pass --take-ownership to helm install")
+		v.warn("GatewayClass %s exists, and Helm will not adopt it", c.Name).
+			fix("set gatewayClass.create=false, or pass --take-ownership to helm install (Helm 3.17 or newer)")
 	}
 }
 
