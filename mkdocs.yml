@@ -163,6 +163,7 @@ nav:
           - reference/state-directory.md
       - Security:
           - reference/control-plane-security.md
+          - reference/envoy-extensions.md
           - reference/discovery-errors.md
           - reference/certificates.md
           - reference/rbac.md
