@@ -236,7 +236,7 @@ controller:
   podLabels: {}
   # Additional pod annotations.
   podAnnotations: {}
-  # Pod node selector.
+  # Pod node selector, in addition to kubernetes.io/os=linux.
   nodeSelector: {}
   # Pod tolerations.
   tolerations: []
@@ -316,7 +316,7 @@ sharedProxy:
   podLabels: {}
   # Additional pod annotations.
   podAnnotations: {}
-  # Pod node selector.
+  # Pod node selector, in addition to kubernetes.io/os=linux.
   nodeSelector: {}
   # Pod tolerations.
   tolerations: []
@@ -457,7 +457,7 @@ mesh:
     podLabels: {}
     # Additional pod annotations.
     podAnnotations: {}
-    # Pod node selector.
+    # Pod node selector, in addition to kubernetes.io/os=linux.
     nodeSelector: {}
     # Pod tolerations.
     tolerations: []

@@ -131,15 +131,18 @@ readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
 {{- end }}
 
+{{/* A node selector, as YAML. Takes a component's values. The scheduler ignores the operating system of images. */}}
+{{- define "aether.nodeSelector" -}}
+{{- merge (dict "kubernetes.io/os" "linux") (.nodeSelector | default dict) | toYaml }}
+{{- end }}
+
 {{/*
 Scheduling settings for a component. Takes (dict "root" $ "component" NAME "at" VALUES). By default,
 the pods of each revision spread across nodes where possible. There is no zone constraint, because
 it would disable spreading on nodes that have no zone label.
 */}}
 {{- define "aether.scheduling" -}}
-{{- with .at.nodeSelector }}
-nodeSelector: {{- toYaml . | nindent 2 }}
-{{- end }}
+nodeSelector: {{- include "aether.nodeSelector" .at | nindent 2 }}
 {{- with include "aether.tolerations" . }}
 tolerations: {{- . | nindent 2 }}
 {{- end }}
@@ -163,6 +166,9 @@ topologySpreadConstraints:
 
 {{/* Validates relationships between values that the schema cannot express. */}}
 {{- define "aether.check" -}}
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail (printf "enabled is false, but Helm still installs the chart: add \"condition: %s.enabled\" to the parent chart's dependency, or remove the value" .Chart.Name) }}
+{{- end }}
 {{- with .Values.otel }}
 {{- if not .enabled }}
 {{- range $name := list "logs" "traceExport" }}

@@ -96,7 +96,7 @@ the startup taint depends on all components but the proxies, so they tolerate it
 
 {{/* The node selector of the agents, as JSON. */}}
 {{- define "aether.agentNodes" -}}
-{{- merge (dict "kubernetes.io/os" "linux") (.Values.mesh.agent.nodeSelector | default dict) | toJson }}
+{{- include "aether.nodeSelector" .Values.mesh.agent | fromYaml | toJson }}
 {{- end }}
 
 {{/*

@@ -47,6 +47,8 @@ spec:
   {{- end }}
   {{- with $shared }}
   {{- include "aether.scheduling" (dict "root" $.root "component" "shared-proxy" "at" .) | trim | nindent 2 }}
+  {{- else }}
+  nodeSelector: {{- include "aether.nodeSelector" dict | nindent 4 }}
   {{- end }}
   initContainers:
     - name: aether-proxy

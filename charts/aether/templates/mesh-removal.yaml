@@ -124,7 +124,7 @@ spec:
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       # Run on the nodes that the controller can run on.
-      nodeSelector: {{- merge (dict "kubernetes.io/os" "linux") (.Values.controller.nodeSelector | default dict) | toYaml | nindent 8 }}
+      nodeSelector: {{- include "aether.nodeSelector" .Values.controller | nindent 8 }}
       {{- with include "aether.tolerations" (dict "root" $ "component" "controller" "at" .Values.controller) }}
       tolerations: {{- . | nindent 8 }}
       {{- end }}

@@ -43,10 +43,13 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: {{ include "aether.webhookConfiguration" . }}
   labels: {{- $labels | nindent 4 }}
-  {{- if ne (include "aether.webhookCertificate" .) "helm" }}
-  # This annotation lets the controller maintain caBundle. It changes no other field.
-  annotations: {config.aether.io/ca-bundle: controller}
-  {{- end }}
+  annotations:
+    # AKS otherwise edits namespaceSelector, which conflicts with the next server-side apply.
+    admissions.enforcer/disabled: "true"
+    {{- if ne (include "aether.webhookCertificate" .) "helm" }}
+    # This annotation lets the controller maintain caBundle. It changes no other field.
+    config.aether.io/ca-bundle: controller
+    {{- end }}
 webhooks:
   - name: meshconfig.config.aether.io
     clientConfig:

@@ -63,7 +63,8 @@ func valuesPage(text, schemaText []byte) (string, error) {
 	if err := json.Unmarshal(schemaText, &root); err != nil {
 		return "", fmt.Errorf("%s: %w", chartSchema, err)
 	}
-	delete(root.Properties, "global") // added by Helm
+	delete(root.Properties, "global")  // added by Helm
+	delete(root.Properties, "enabled") // set by a parent chart; a default would override its tags
 	p := valuesWriter{defs: root.Defs}
 	p.b.WriteString(valuesHead)
 	p.rows("", doc.Content[0], root)

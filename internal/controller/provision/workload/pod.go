@@ -95,8 +95,9 @@ func setScheduling(spec *corev1.PodSpec, in configv1.PodTemplate, selector map[s
 		}
 	}
 	if in.NodeSelector != nil {
-		spec.NodeSelector = maps.Clone(in.NodeSelector)
+		spec.NodeSelector = in.NodeSelector
 	}
+	spec.NodeSelector = merge(map[string]string{corev1.LabelOSStable: string(corev1.Linux)}, spec.NodeSelector)
 	if in.Tolerations != nil {
 		spec.Tolerations = slices.Clone(in.Tolerations)
 	}

@@ -129,6 +129,8 @@ data:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
           image: "aether.io/aether-proxy:0.4.0"
@@ -569,7 +571,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: afda0717b8bb154bb006f0c399eaccc99ad95afdfbd6cac09fa7ce65eb63db21
+        checksum/proxy-template: d44ba15899174bf434582cfbf601ce3729daeb93e829d59d2a272e1dd59f820e
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -580,6 +582,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -706,6 +710,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -869,6 +875,9 @@ metadata:
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
+  annotations:
+    # AKS otherwise edits namespaceSelector, which conflicts with the next server-side apply.
+    admissions.enforcer/disabled: "true"
 webhooks:
   - name: meshconfig.config.aether.io
     clientConfig:

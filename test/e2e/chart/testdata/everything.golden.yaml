@@ -190,6 +190,8 @@ data:
         seccompProfile: {type: RuntimeDefault}
       imagePullSecrets:
         - name: registry
+      nodeSelector:
+        kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
           image: "registry.example.com/proxy:v1.2.3"
@@ -654,7 +656,7 @@ spec:
         team: edge
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: bc9b393e794b5d8f663c42c7e7113d0b8ea1b69936868ebcd4109c85666d9ea0
+        checksum/proxy-template: 82411a26410ff94e96b4e0dd5e6c74879854dfb13c74d8f15792e407c8a8a78f
         example.com/scrape: "true"
     spec:
       serviceAccountName: aether-controller
@@ -669,6 +671,7 @@ spec:
       imagePullSecrets:
         - name: registry
       nodeSelector:
+        kubernetes.io/os: linux
         role: control
       tolerations:
         - effect: NoSchedule
@@ -821,6 +824,7 @@ spec:
       imagePullSecrets:
         - name: registry
       nodeSelector:
+        kubernetes.io/os: linux
         role: edge
       tolerations:
         - effect: NoSchedule
@@ -1005,8 +1009,11 @@ metadata:
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
-  # This annotation lets the controller maintain caBundle. It changes no other field.
-  annotations: {config.aether.io/ca-bundle: controller}
+  annotations:
+    # AKS otherwise edits namespaceSelector, which conflicts with the next server-side apply.
+    admissions.enforcer/disabled: "true"
+    # This annotation lets the controller maintain caBundle. It changes no other field.
+    config.aether.io/ca-bundle: controller
 webhooks:
   - name: meshconfig.config.aether.io
     clientConfig:

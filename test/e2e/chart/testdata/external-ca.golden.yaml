@@ -63,6 +63,8 @@ data:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
           image: "aether.io/aether-proxy:0.4.0"
@@ -442,7 +444,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: cbac85c936b674e5ea10448815a092894fbf5bbd5278e719373a9005c48f815e
+        checksum/proxy-template: 973481c4b10823f570d32032430cf2b666da1f17ee3d91fd83f02f2bad1bdde6
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -453,6 +455,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -573,6 +577,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:

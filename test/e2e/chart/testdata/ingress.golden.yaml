@@ -128,6 +128,8 @@ data:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
           image: "aether.io/aether-proxy:0.4.0"
@@ -547,7 +549,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: afda0717b8bb154bb006f0c399eaccc99ad95afdfbd6cac09fa7ce65eb63db21
+        checksum/proxy-template: d44ba15899174bf434582cfbf601ce3729daeb93e829d59d2a272e1dd59f820e
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -558,6 +560,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -678,6 +682,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:

@@ -314,6 +314,8 @@ data:
         seccompProfile: {type: RuntimeDefault}
       imagePullSecrets:
         - name: registry
+      nodeSelector:
+        kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
           image: "aether.io/aether-proxy:0.4.0"
@@ -1259,7 +1261,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 61d097bb5fd86aeda69aee0122b864ff7fe120d189fee49854f7954f1b9a3fd3
+        checksum/proxy-template: 8db2599dfe4aa37955fd6b94c06db4ebbc873f0cea633287724ab4ed878a059d
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1273,6 +1275,7 @@ spec:
       imagePullSecrets:
         - name: registry
       nodeSelector:
+        kubernetes.io/os: linux
         role: control
       tolerations:
         - effect: NoSchedule
@@ -1428,6 +1431,7 @@ spec:
       imagePullSecrets:
         - name: registry
       nodeSelector:
+        kubernetes.io/os: linux
         role: control
       tolerations:
         - effect: NoSchedule
@@ -1562,6 +1566,8 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       imagePullSecrets:
         - name: registry
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1738,8 +1744,11 @@ metadata:
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
-  # This annotation lets the controller maintain caBundle. It changes no other field.
-  annotations: {config.aether.io/ca-bundle: controller}
+  annotations:
+    # AKS otherwise edits namespaceSelector, which conflicts with the next server-side apply.
+    admissions.enforcer/disabled: "true"
+    # This annotation lets the controller maintain caBundle. It changes no other field.
+    config.aether.io/ca-bundle: controller
 webhooks:
   - name: meshconfig.config.aether.io
     clientConfig:

@@ -182,6 +182,8 @@ data:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
           image: "aether.io/aether-proxy:0.4.0"
@@ -991,7 +993,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: afda0717b8bb154bb006f0c399eaccc99ad95afdfbd6cac09fa7ce65eb63db21
+        checksum/proxy-template: d44ba15899174bf434582cfbf601ce3729daeb93e829d59d2a272e1dd59f820e
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1002,6 +1004,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1134,6 +1138,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1247,6 +1253,8 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1410,6 +1418,9 @@ metadata:
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
     app.kubernetes.io/component: controller
+  annotations:
+    # AKS otherwise edits namespaceSelector, which conflicts with the next server-side apply.
+    admissions.enforcer/disabled: "true"
 webhooks:
   - name: meshconfig.config.aether.io
     clientConfig:

@@ -142,6 +142,8 @@ spec:
         - mountPath: /var/run/secrets/coxswain/trust-bundle
           name: trust-bundle
           readOnly: true
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         fsGroup: 65532
         runAsGroup: 65532

@@ -141,6 +141,7 @@ spec:
           name: trust-bundle
           readOnly: true
       nodeSelector:
+        kubernetes.io/os: linux
         pool: edge
       securityContext:
         fsGroup: 65532
