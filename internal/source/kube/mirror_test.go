@@ -2,6 +2,7 @@ package kube
 
 import (
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -20,9 +21,11 @@ type reader struct {
 	*mirror
 }
 
+var loadOwnCRDs = sync.OnceValues(crd.Own)
+
 func ownCRDs(t *testing.T) *crd.Validator {
 	t.Helper()
-	v, err := crd.Own()
+	v, err := loadOwnCRDs()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,9 @@ package release
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/hex"
+	"hash/crc32"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -87,16 +88,20 @@ func (r Release) programImages(ctx context.Context) ([]oci.Image, error) {
 
 // tag derives an image tag from the image's binaries, so pods restart only if one of them changes.
 func (r Release) tag(name string) (string, error) {
-	h := sha256.New()
+	h := crc32.NewIEEE() // every Helm upgrade hashes about 400 MB
 	files := oci.Program{Binary: filepath.Join(r.Programs, name)}.Binaries()
 	for _, target := range slices.Sorted(maps.Keys(files)) {
-		data, err := os.ReadFile(files[target])
+		binary, err := os.Open(files[target])
 		if err != nil {
 			return "", err
 		}
-		h.Write(data)
+		_, err = io.Copy(h, binary)
+		_ = binary.Close()
+		if err != nil {
+			return "", err
+		}
 	}
-	return "dev-" + hex.EncodeToString(h.Sum(nil)[:6]), nil
+	return "dev-" + hex.EncodeToString(h.Sum(nil)), nil
 }
 
 // Images returns the Helm arguments that select the images from Load. The controller is selected by

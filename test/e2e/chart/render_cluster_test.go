@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/internal/cli/envoycache"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/release"
+	"aether.io/aether/test/cluster/supervise"
 )
 
 var update = flag.Bool("update", false, "rewrite the goldens")
@@ -39,7 +40,7 @@ func helm(t *testing.T, args ...string) (string, error) {
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	home := t.TempDir()
-	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home)
+	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, supervise.LessGC)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
