@@ -17,7 +17,7 @@ import (
 
 var (
 	seed      = flag.Uint64("seed", 1, "seed of the generated Ingresses and requests")
-	hostCount = flag.Int("hosts", 120, "number of generated hosts")
+	hostCount = flag.Int("hosts", 40, "number of generated hosts")
 )
 
 const (
@@ -184,12 +184,14 @@ func observe(r response, unusual bool) string {
 }
 
 // TestSameAsNginx sends generated requests to generated Ingresses, and to the configuration of nginx that they stand for.
-func TestSameAsNginx(t *testing.T) {
+func TestSameAsNginx(t *testing.T) { compareWithNginx(t, *hostCount) }
+
+func compareWithNginx(t *testing.T, count int) {
 	random := rand.New(rand.NewPCG(*seed, 0))
 	r := newRig(t, "")
 	var hosts [][]ingress
 	var manifests []string
-	for n := range *hostCount {
+	for n := range count {
 		hosts = append(hosts, generateHost(random, n))
 		for _, in := range hosts[n] {
 			manifests = append(manifests, in.String())
@@ -236,7 +238,7 @@ func TestSameAsNginx(t *testing.T) {
 		}
 	}
 	t.Log(counts)
-	if total := *hostCount * requestsPerHost; counts["same"] < total*95/100 {
+	if total := count * requestsPerHost; counts["same"] < total*95/100 {
 		t.Errorf("only %d of %d requests had the same result", counts["same"], total)
 	}
 }

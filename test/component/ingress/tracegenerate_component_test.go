@@ -20,7 +20,7 @@ func TestTraceAgreesWithEnvoy(t *testing.T) {
 	r := newRig(t, "")
 	var hosts []ingress
 	manifests := []string{r.service(t, echo.Config{Name: "canary"})}
-	for n := range *hostCount / 3 {
+	for n := range *hostCount {
 		members := varyHost(random, n)
 		hosts = append(hosts, members[0])
 		for _, in := range members {

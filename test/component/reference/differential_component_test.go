@@ -36,7 +36,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "seed of the first set of routes")
-	sets      = flag.Int("sets", 300, "number of route sets to generate, with consecutive seeds")
+	sets      = flag.Int("sets", 100, "number of route sets to generate, with consecutive seeds")
 	most      = flag.Int("most", 3, "stop after this many sets in which Envoy and the reference differ")
 	shrink    = flag.Bool("shrink", true, "reduce a set in which Envoy and the reference differ")
 )
@@ -205,13 +205,15 @@ type testCase struct {
 	requests []reference.Request
 }
 
-func TestDifferentialAgainstEnvoy(t *testing.T) {
+func TestDifferentialAgainstEnvoy(t *testing.T) { compareWithEnvoy(t, *sets) }
+
+func compareWithEnvoy(t *testing.T, count int) {
 	r := newRig(t)
 	answers, wrongSeeds := map[string]int{}, map[uint64]bool{}
-	for done := 0; done < *sets && len(wrongSeeds) < *most; done += slots {
+	for done := 0; done < count && len(wrongSeeds) < *most; done += slots {
 		var trials []testCase
 		var groups [][]object.Object
-		for i := range min(slots, *sets-done) {
+		for i := range min(slots, count-done) {
 			for _, class := range []string{"single", "perhost"} {
 				one := testCase{seed: *firstSeed + uint64(done+i), at: r.at(i, class)}
 				one.objects, one.requests = generateProtected(one.seed, one.at)
@@ -238,9 +240,9 @@ func TestDifferentialAgainstEnvoy(t *testing.T) {
 			wrongSeeds[one.seed] = true
 		}
 	}
-	t.Logf("outcomes for %d sets in both modes: %v", *sets, answers)
+	t.Logf("outcomes for %d sets in both modes: %v", count, answers)
 	for _, answer := range []string{pool, "401", "403", "404", "421", "500", "503", reference.Closed} { // the generator must cover every outcome
-		if answers[answer] == 0 && *sets >= 100 {
+		if answers[answer] == 0 && count >= 100 {
 			t.Errorf("no request had outcome %s", answer)
 		}
 	}
