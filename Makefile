@@ -79,7 +79,7 @@ demo-mesh: cluster-up ## show the mesh on the test cluster: encryption, a canary
 
 .PHONY: e2e
 e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
-	@$(STAGES) e2e-programs -- cluster-self-test -- 'installed-test upgrade-test' 'lint-console apiserver-test chart-test'
+	@$(STAGES) e2e-programs -- 'installed-test upgrade-test' 'lint-console apiserver-test chart-test'
 
 .PHONY: e2e-programs
 e2e-programs: component-programs cluster-programs cluster-packages console-tools
@@ -204,7 +204,7 @@ on-new-cluster = trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down cluster-up $(
 isolated = AETHER_CLUSTER='$(CURDIR)/.build/$(1)-cluster' tools/make/isolated.sh $(MAKE)
 
 .PHONY: cluster-self-test
-cluster-self-test: cluster-programs cluster-down ## e2e stage: test the test cluster itself (removes a running one)
+cluster-self-test: cluster-programs cluster-down ## test the test cluster itself (removes a running one)
 	$(CLUSTER_TEST) -p 1 $(TESTFLAGS) $(SELF_TESTS)
 
 .PHONY: apiserver-test
@@ -233,7 +233,7 @@ pods-test: cluster-programs console-tools ## run the tests that need Aether's po
 
 .PHONY: long-pods-test
 long-pods-test: cluster-programs ## run the pod tests that are too slow for CI (after cluster-up)
-	$(CLUSTER_TEST) -p 1 -run '^TestPodsLong' $(TESTFLAGS) $(PODS)
+	$(CLUSTER_TEST) -timeout 60m -p 1 -run '^TestPodsLong' $(TESTFLAGS) $(PODS)
 
 .PHONY: database-test
 database-test: ## run Redis with Sentinel, etcd and PostgreSQL through the mesh (after cluster-up)

@@ -66,7 +66,7 @@ func TestPodsProxyRestartLosesNoRequests(t *testing.T) {
 	flow.Stop(t)
 }
 
-func TestPodsDisablingTheMeshLosesNoRequests(t *testing.T) {
+func TestPodsLongDisablingTheMeshLosesNoRequests(t *testing.T) {
 	r, address := serving(t)
 	disableMesh(r, address)
 }

@@ -37,7 +37,7 @@ func waitForStatusOutput(r *pods.Rig, text string, is bool, args ...string) {
 	})
 }
 
-func TestPodsTelemetryDeliveryIsReported(t *testing.T) {
+func TestPodsLongTelemetryDeliveryIsReported(t *testing.T) {
 	r, address := serving(t)
 	endpoint, ca := r.Collector(t)
 	r.RestoreAfter()

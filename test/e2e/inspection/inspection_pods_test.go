@@ -300,7 +300,7 @@ func TestPodsMissingPermissionIsReported(t *testing.T) {
 	}
 }
 
-func TestPodsMissingCRDIsReported(t *testing.T) {
+func TestPodsLongMissingCRDIsReported(t *testing.T) {
 	r := pods.New(t)
 	const crd = "backendtlspolicies.gateway.networking.k8s.io"
 	r.Cleanup(func() {
@@ -329,7 +329,7 @@ func TestPodsMissingCRDIsReported(t *testing.T) {
 	})
 }
 
-func TestPodsStatusQueriesProxiesWithoutController(t *testing.T) {
+func TestPodsLongStatusQueriesProxiesWithoutController(t *testing.T) {
 	r := pods.New(t)
 	r.Cleanup(func() { r.WaitForRollout("aether-controller", "controller") })
 	r.RestoreAfter() // unlike kubectl, this returns ownership of the replica count to Helm

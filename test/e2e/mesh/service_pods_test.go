@@ -22,7 +22,7 @@ metadata: {name: %s}
 spec: {selector: {tier: server}, ports: [{name: http, port: 80, targetPort: 8080}, {name: tcp, port: 81, targetPort: 9090}], %s}
 `
 
-func TestPodsServiceFieldsSelectEndpoints(t *testing.T) {
+func TestPodsLongServiceFieldsSelectEndpoints(t *testing.T) {
 	r := newRig(t, managed, strict)
 	for _, node := range []string{clientNode, serverNode} {
 		r.Kubectl("label", "--overwrite", "node", node, corev1.LabelTopologyZone+"=zone-of-"+node)

@@ -9,7 +9,7 @@ import (
 	"aether.io/aether/test/framework/traffic"
 )
 
-func TestPodsAgentsAreReplacedWithoutLoss(t *testing.T) {
+func TestPodsLongAgentsAreReplacedWithoutLoss(t *testing.T) {
 	r := newRig(t, managed, strict)
 	r.Gateway("edge", "shop.example.com", "server")
 	r.Deploy(app{Name: "server", Node: serverNode}, app{Name: "client", Node: clientNode})

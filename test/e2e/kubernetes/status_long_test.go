@@ -1,10 +1,9 @@
-//go:build cluster
+//go:build cluster && long
 
 package kubernetes_test
 
 import (
 	"context"
-	"os"
 	"slices"
 	"testing"
 
@@ -12,7 +11,6 @@ import (
 
 	"aether.io/aether/test/bench/kube"
 	benchrig "aether.io/aether/test/bench/rig"
-	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -22,23 +20,7 @@ const (
 	maxGatewayWrites = 200  // limit on status writes to their Gateway
 )
 
-// system runs the binaries against a new API server.
-func system(t *testing.T) *benchrig.Rig {
-	t.Helper()
-	dir, err := os.MkdirTemp("", "as") //nolint:usetesting // Unix socket paths must be short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	r, err := benchrig.Start(t.Context(), benchrig.Config{Programs: programs.Dir(t), Envoy: programs.Envoy(t), Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(r.Close)
-	return r
-}
-
-func TestStatusWritesAreCoalescedAndPreserveOtherControllers(t *testing.T) {
+func TestLongStatusWritesAreCoalescedAndPreserveOtherControllers(t *testing.T) {
 	r := system(t)
 	b, err := kube.CreateAtOnce(t.Context(), r, burstSize)
 	if err != nil {

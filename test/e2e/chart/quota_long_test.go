@@ -1,4 +1,4 @@
-//go:build cluster
+//go:build cluster && long
 
 package chart_test
 
@@ -32,7 +32,7 @@ func (s seedRig) createWideService(namespace, name string) (size int) {
 	return ports*meshquota.PortSize + slicePorts*endpoints*meshquota.EndpointSize
 }
 
-func TestUpgradeStopsBeforeTheQuotaTakesServicesOutOfTheMesh(t *testing.T) {
+func TestLongUpgradeStopsBeforeTheQuotaTakesServicesOutOfTheMesh(t *testing.T) {
 	s := newSeedRig(t)
 	// The limit makes the default quota 96 MiB, which fits one wide Service.
 	const values = "--set=mesh.enabled=true,mesh.agent.envoy.resources.limits.memory=256Mi"

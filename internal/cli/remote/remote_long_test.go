@@ -1,4 +1,4 @@
-//go:build cluster
+//go:build cluster && long
 
 package remote
 
@@ -11,7 +11,7 @@ import (
 )
 
 // An outage of either etcd or the API server must produce the same clear error.
-func TestControlPlaneOutageIsExplained(t *testing.T) {
+func TestLongControlPlaneOutageIsExplained(t *testing.T) {
 	server := apiserver.Start(t)
 	i, err := New(Config{Client: server.Config})
 	if err != nil {
