@@ -209,7 +209,8 @@ cluster-self-test: cluster-programs cluster-down ## test the test cluster itself
 
 .PHONY: apiserver-test
 apiserver-test: build cluster-programs envoy console-tools ## e2e stage: run the tests that start their own API server
-	$(CLUSTER_TEST) -p 2 -parallel 3 -skip '^TestPods' $(TESTFLAGS) $(SLOWEST) $(filter-out $(SELF_TESTS) $(SLOWEST),$(sort $(dir $(CLUSTER_FILES))))
+	@$(CLUSTER_TEST) -p 2 -parallel 3 -run $(call tests-in,$(CLUSTER_FILES)) $(TESTFLAGS) \
+	  $(SLOWEST) $(filter-out $(SELF_TESTS) $(SLOWEST),$(sort $(dir $(CLUSTER_FILES))))
 
 .PHONY: upgrade-test
 upgrade-test: e2e-programs ## e2e stage: upgrade a cluster from the latest release, in its own network namespace

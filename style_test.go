@@ -43,6 +43,25 @@ func TestPodTestsFollowNamingConvention(t *testing.T) {
 	}
 }
 
+// The Makefile selects component and cluster tests by file name. A tagged test in another file of their package would never run.
+func TestTaggedTestsFollowNamingConvention(t *testing.T) {
+	for _, tag := range []string{"component", "cluster"} {
+		suffix := "_" + tag + "_test.go"
+		constraint := regexp.MustCompile(`^//go:build ` + tag + `( && linux)?\n`)
+		testFiles(t, func(path string, data []byte) {
+			tagged := constraint.Match(data) && bytes.Contains(data, []byte("\nfunc Test"))
+			if !tagged || strings.HasSuffix(path, suffix) || strings.HasSuffix(path, "_pods_test.go") {
+				return
+			}
+			// A package without a file of that name can be a cluster suite with its own make target.
+			siblings := must.Get(filepath.Glob(filepath.Join(filepath.Dir(path), "*"+suffix)))(t)
+			if tag == "component" || len(siblings) > 0 {
+				t.Errorf("%s has tests with the build tag %s: end its name in %s", path, tag, suffix)
+			}
+		})
+	}
+}
+
 // Go's test cache does not see what a subprocess reads, and would report a pass after the tree has changed.
 func TestTestsThatRunGoOrGitTrackTheTree(t *testing.T) {
 	runs := regexp.MustCompile(`exec\.Command\w*\(.*"(go|git|make)",`)

@@ -1,15 +1,17 @@
 # The tests that need no cluster. The top-level Makefile includes this file.
 
 # Files with tests that need more than Go, such as Envoy, user namespaces or git.
-COMPONENT_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_component_test.go' -not -path './.build/*' -not -path './tools/*'))
+COMPONENT_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_component_test.go' -not -path './.build/*'))
 # The linker and the tests use about 15% less CPU time when they collect garbage less often.
 LESS_GC   := GOGC=300
 # Many tests wait more than they compute, so more of them run at once than a small machine has cores.
 # All runs have these flags, so that make check finds the results of make test in Go's cache.
 RUN_TESTS := $(TEST_ENV) $(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
-# The race detector needs cgo. -exec turns cgo off again for the binaries that tests build, and strips
-# them so that they link faster. By default, a binary with the race detector sleeps for a second before it exits.
-RACE_TEST := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(RUN_TESTS) -race -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
+# The race detector needs cgo. By default, a binary with the race detector sleeps for a second before it exits.
+RACE_TEST := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(RUN_TESTS) -race -tags component
+# Turns cgo off again for the binaries that tests build, and strips them so that they link faster.
+# Go caches no result of a run with -exec.
+WITHOUT_CGO := -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
 # The component tests in make test. They need only Envoy, and cover what the demo omits: gRPC and Ingresses.
 SMOKE := -run '^(TestUnaryCalls|TestStandard|TestCertificates|TestDefaults|TestAuthentication)$$' \
   ./test/component/grpcroute ./test/component/ingress
@@ -27,8 +29,25 @@ SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/.
   ./test/framework/must ./test/framework/programs ./tools/catalog ./tools/crosscheck
 # Three suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
 NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/ingress/... ./test/component/reference/...
-# The other packages, for the given build flags. Those in test/ wait the longest, so they start first.
-concurrent = $(filter-out $(shell $(GO) list -e -find $(1) $(NO_RACE)),$(shell $(GO) list -e -find $(1) ./test/... ./...))
+# In these suites, Aether's goroutines run only in other processes, which the race detector does not see.
+NO_RACE    += ./test/compat $(addprefix ./test/component/,backends features grpcroute protocol telemetry)
+# These packages start no goroutines, although their tests against Envoy do.
+NO_RACE    += ./internal/envoy ./internal/envoy/check
+# Unit tests of sizes and of many generated cases. Only make unit runs them: the race detector makes them much slower.
+NO_RACE_TESTS := TestAllocationsAreKeptThroughRandomChanges TestAllocationsAreProportionalToReviewSize \
+  TestContinuousInheritedEditsStayWithinRateLimit TestEnforcedPoliciesAllowEveryCallThatWasSeen TestEveryServedVersionCompiles \
+  TestFastPathAgreesWithLibrary TestFiveThousandNamespacesFit TestItemsArriveBeforeTheRestIsRead \
+  TestMeshConfigsThatDoNotFitAreReported TestProblemsPerFileAreLimited TestScaleUpWritesEachMeshConfigOnce \
+  TestSimultaneousInstallsAreNeverBothActive TestThousandProxiesCauseFewWrites
+
+packages = $(shell $(GO) list -e -find -tags component $(1))
+# The packages in test/ wait the longest, so they start first.
+RACE_PACKAGES      = $(filter-out $(call packages,$(NO_RACE)),$(call packages,./test/... ./...))
+COMPONENT_PACKAGES = $(call packages,$(sort $(dir $(COMPONENT_FILES))))
+# A pattern for -run or -skip that matches the given names.
+exactly  = '^($(shell echo $(1) | tr ' ' '|'))$$'
+# A pattern for the tests in the given files. A build tag alone also selects the unit tests of their packages.
+tests-in = $(call exactly,$(sort $(shell grep -hoE '^func (Test|Fuzz)[A-Za-z0-9_]+' $(1) | cut -c6-)))
 
 .PHONY: test
 test: ## run the unit tests, the demo and a short set against real Envoy
@@ -39,7 +58,7 @@ test-programs: build envoy $(RUNNER)
 
 .PHONY: check
 check: ## run static, docs, all component tests and the race detector (needs git history, a C compiler and user namespaces)
-	@$(STAGES) 'check-generate component-programs' -- race-test 'no-race-test lint cross-check generator-test lint-workflows docs'
+	@$(STAGES) 'check-generate component-programs' -- 'race-component-test race-unit-test' 'no-race-test lint cross-check generator-test lint-workflows docs'
 
 .PHONY: static
 static: check-generate lint cross-check generator-test lint-workflows ## run the checks that start none of the programs under test
@@ -53,21 +72,25 @@ smoke-test: test-programs
 	@$(RUN_TESTS) -tags component $(TESTFLAGS) $(SMOKE)
 
 .PHONY: unit-and-component
-unit-and-component: no-race-test race-test
+unit-and-component: unit no-race-test race-test
 
 .PHONY: no-race-test
-no-race-test: test-programs
-	@$(RUN_TESTS) -tags component $(TESTFLAGS) $(NO_RACE)
+no-race-test: component-programs $(RUNNER)
+	@$(RUN_TESTS) -tags component -run $(call tests-in,$(COMPONENT_FILES)) $(TESTFLAGS) \
+	  $(filter $(call packages,$(NO_RACE)),$(COMPONENT_PACKAGES))
 
-.PHONY: race-test
-race-test: component-programs $(RUNNER)
-	@$(RACE_TEST) -tags component $(TESTFLAGS) $(call concurrent,-tags component)
+.PHONY: race-test race-component-test race-unit-test
+race-test: race-component-test race-unit-test
+
+race-component-test: component-programs $(RUNNER)
+	@$(RACE_TEST) $(WITHOUT_CGO) $(TESTFLAGS) $(filter $(COMPONENT_PACKAGES),$(RACE_PACKAGES))
+
+race-unit-test: test-programs
+	@$(RACE_TEST) -skip $(call exactly,$(NO_RACE_TESTS)) $(TESTFLAGS) $(filter-out $(COMPONENT_PACKAGES),$(RACE_PACKAGES))
 
 .PHONY: component
 component: component-programs $(RUNNER) ## run the tests that need more than Go, such as a real Envoy
-	@$(RACE_TEST) -tags component \
-	  -run '^($(shell grep -hoE '^func Test[A-Za-z0-9_]+' $(COMPONENT_FILES) | grep -v TestMain | sed 's/^func //' | paste -sd'|'))$$' \
-	  $(TESTFLAGS) $(sort $(dir $(COMPONENT_FILES)))
+	@$(RACE_TEST) $(WITHOUT_CGO) -run $(call tests-in,$(COMPONENT_FILES)) $(TESTFLAGS) $(COMPONENT_PACKAGES)
 
 .PHONY: component-programs
 component-programs: build envoy $(CLUSTER)
