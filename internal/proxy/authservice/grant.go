@@ -75,6 +75,10 @@ func (l *login) refresh(ctx context.Context, old session.Session) (session.Sessi
 	if g.UserInfo, err = l.userInfo(ctx, g.claims, g.accessToken); errors.Is(err, errUnavailable) {
 		g.UserInfo = old.UserInfo
 	}
+	// Some providers send fewer claims than at a login. Such a session would get 403 for as long as it is refreshed.
+	if missing := l.checkComplete(g.Session); missing != nil {
+		return session.Session{}, errors.Join(missing, err)
+	}
 	return g.Session, nil
 }
 

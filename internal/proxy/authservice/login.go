@@ -19,14 +19,15 @@ import (
 // login is a relying party of OpenID Connect.
 type login struct {
 	*auth.Login
-	rules     claimRules
-	bearer    *bearer // nil unless a token can replace a session
-	client    *provider.Client
-	keys      *provider.Keys
-	verifier  *oidc.IDTokenVerifier
-	codec     *session.Codec
-	refreshes *refreshes
-	unescaped atomic.Bool // the token endpoint last accepted [unescapedCredentials]
+	rules      claimRules
+	bearer     *bearer // nil unless a token can replace a session
+	client     *provider.Client
+	keys       *provider.Keys
+	verifier   *oidc.IDTokenVerifier
+	codec      *session.Codec
+	refreshes  *refreshes
+	unescaped  atomic.Bool  // the token endpoint last accepted [unescapedCredentials]
+	lastIssued atomic.Int64 // when the token endpoint last issued tokens, in Unix seconds
 }
 
 func (s *Service) newLogin(spec auth.Check, tokens *bearer) (*login, error) {

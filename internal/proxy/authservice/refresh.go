@@ -24,28 +24,49 @@ const (
 
 	// retryDelay paces a client that waits for the session that another proxy has refreshed.
 	retryDelay = 500 * time.Millisecond
+	// outageGrace is how long the failures to refresh one session count as an outage, before its user may log in again.
+	outageGrace = 30 * time.Second
 )
 
 // renew decides about a request whose session has expired. anonymous handles it if the session has ended.
+// No failure removes the cookies, so a session continues after an outage.
 func (v visit) renew(ctx context.Context, old session.Session, anonymous func(context.Context) answer) answer {
 	s, err := v.refreshes.get(ctx, v.login, old)
 	if err == nil {
 		err = v.jar.Save(s)
 	}
-	switch {
+	var a answer
+	switch refused, unavailable := errors.Is(err, errRefused), errors.Is(err, errUnavailable); {
 	case err == nil:
 		return v.admit(s)
-	case errors.Is(err, errUnavailable):
-		return providerFailed(err)
-	case !errors.Is(err, errRefused):
-		a := anonymous(ctx)
-		a.err = fmt.Errorf("refresh a session: %w", err)
-		return a
+	case refused && !unavailable: // the normal end of a session is not logged
+		return v.afterRefusal(ctx, old, anonymous)
+	case refused:
+		a = v.afterRefusal(ctx, old, anonymous)
+	case unavailable:
+		since := v.jar.RecordFailure(old)
+		if !v.shouldLogInAgain(since) {
+			return providerFailed(err)
+		}
+		a = anonymous(ctx)
+	default:
+		a = anonymous(ctx)
 	}
-	// Another proxy may just have used the refresh token, so the cookies must stay. A page can pass through the
-	// provider. Other requests are repeated until the browser has that proxy's response.
-	page := v.request.mayNavigate() && v.request.Method == http.MethodGet
-	if page || v.request.header.Get("upgrade") != "" || !v.jar.MayRetry(old) {
+	a.err = fmt.Errorf("refresh a session: %w", err)
+	return a
+}
+
+// shouldLogInAgain reports whether to stop waiting for the provider, because any failure may concern only one
+// session. A script's 401 often makes the application leave its page, so it needs evidence that the provider works.
+func (v visit) shouldLogInAgain(failingSince time.Time) bool {
+	servesOthers := time.Since(time.Unix(v.lastIssued.Load(), 0)) < outageGrace
+	return time.Since(failingSince) > outageGrace && (v.request.isPage() || servesOthers)
+}
+
+// afterRefusal allows for another proxy that has just used the refresh token. A page can pass through the provider.
+// Other requests are repeated until the browser has that proxy's response.
+func (v visit) afterRefusal(ctx context.Context, old session.Session, anonymous func(context.Context) answer) answer {
+	if v.request.isPage() || v.request.header.Get("upgrade") != "" || !v.jar.MayRetry(old) {
 		return anonymous(ctx)
 	}
 	select {

@@ -68,3 +68,6 @@ func (r *request) mayNavigate() bool {
 	page := mode == "" || mode == "navigate" || mode == "same-origin" && r.header.Get("upgrade-insecure-requests") != ""
 	return page && r.header.Get("upgrade") == "" && !strings.HasPrefix(r.header.Get("content-type"), "application/grpc")
 }
+
+// isPage reports whether the request can pass through a login without losing data.
+func (r *request) isPage() bool { return r.mayNavigate() && r.Method == http.MethodGet }

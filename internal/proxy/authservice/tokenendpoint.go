@@ -7,13 +7,16 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/oauth2"
 
 	"aether.io/aether/internal/proxy/authservice/provider"
 )
 
+// An error wraps both if the response does not show which applies.
 var (
 	errUnavailable = errors.New("the provider is unavailable")
 	errRefused     = errors.New("the token endpoint refused the grant")
@@ -57,6 +60,7 @@ func (l *login) requestTokens(ctx context.Context, call func(context.Context, *o
 	if err != nil {
 		return nil, l.classify(err)
 	}
+	l.lastIssued.Store(time.Now().Unix())
 	return tokens, nil
 }
 
@@ -86,7 +90,11 @@ func (l *login) classify(err error) error {
 	if !responded {
 		return fmt.Errorf("%w: %w", errUnavailable, err)
 	}
+	blamesRequest := !slices.Contains([]string{"", "server_error", "temporarily_unavailable"}, failure.ErrorCode)
 	switch status := failure.Response.StatusCode; {
+	case status == http.StatusInternalServerError && blamesRequest: // Dex, both for a revoked upstream token and for a storage failure
+		return fmt.Errorf("%w, or %w with status %d and the error %.64q (%.300q)",
+			errUnavailable, errRefused, status, failure.ErrorCode, l.redact(failure.ErrorDescription))
 	case temporary(status), failure.ErrorCode == "" && status != http.StatusBadRequest && status != http.StatusUnauthorized: // as from a load balancer
 		return fmt.Errorf("%w: the token endpoint responded with status %d", errUnavailable, status)
 	case failure.ErrorCode == "invalid_client", failure.ErrorCode == "unauthorized_client":

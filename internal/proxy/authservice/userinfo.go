@@ -95,9 +95,17 @@ func (l *login) requestUserInfo(ctx context.Context, url, accessToken string) (a
 func (l *login) completeClaims(ctx context.Context, g *grant) error {
 	var cause error
 	g.UserInfo, cause = l.userInfo(ctx, g.claims, g.accessToken)
-	c, err := sessionClaims(g.Session)
+	if missing := l.checkComplete(g.Session); missing != nil {
+		return errors.Join(missing, cause)
+	}
+	return nil
+}
+
+// checkComplete returns an error if a session lacks a claim that the policy requires.
+func (l *login) checkComplete(s session.Session) error {
+	c, err := sessionClaims(s)
 	if required, _ := l.rules.absent(c); len(required) > 0 {
-		return errors.Join(fmt.Errorf("the provider did not send the required claims %q; check scopes", required), cause, err)
+		return errors.Join(fmt.Errorf("the provider did not send the required claims %q; check scopes", required), err)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ package auth_test
 
 import (
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,6 +21,8 @@ func TestRefresh(t *testing.T) {
 		"a cached session":     testCachedSessionExpires,
 		"during an outage":     testRefreshDuringOutage,
 		"with another subject": testRefreshWithAnotherSubject,
+		"one session fails":    testRefreshFailsForOneSession,
+		"with fewer claims":    testRefreshWithFewerClaims,
 	})
 }
 
@@ -74,7 +77,7 @@ func testCachedSessionExpires(t *testing.T, r *rig) {
 	s := r.site(t, "demoted", `requiredClaims: [{claim: role, values: [admin]}]`)
 	s.Set(authserver.Behavior{Lifetime: 2 * time.Second, Claims: claims{"role": "admin"}})
 	s.expect(t, 200, s.page, nil)
-	s.Set(authserver.Behavior{})
+	s.Set(authserver.Behavior{Claims: claims{"role": "guest"}})
 	wait.Equal(t, "the refresh removes the role", 403, func() int { return s.get(t, s.page, nil).status })
 	s.direct().expect(t, 403, s.page, nil) // the denial has delivered the new session
 	s.expectCalls(t, "/authorize", 1)
@@ -97,4 +100,41 @@ func testRefreshWithAnotherSubject(t *testing.T, r *rig) {
 	s := r.site(t, "subject", "")
 	s.expired(t, authserver.Behavior{Claims: claims{"sub": "other"}})
 	s.direct().expect(t, 302, s.page, nil)
+}
+
+func testRefreshFailsForOneSession(t *testing.T, r *rig) {
+	const page = "http://failing.test/"
+	s := r.site(t, "failing", "")
+	s.expired(t, authserver.Behavior{})
+	session := s.cookies(t)["Cookie"]
+	for _, ambiguous := range []authserver.Response{
+		{Status: 500, Body: `{"error": "server_error"}`},
+		{Status: 500},
+		{Status: 502},
+		{Status: 429},
+		{Status: 403},
+		{Status: 200, Body: "{}"},
+	} {
+		s.Set(authserver.Behavior{Refresh: ambiguous})
+		failure, _, _ := strings.Cut(r.expect(t, 503, page, headers{"Cookie": session}).header.Get("Set-Cookie"), ";")
+		longAgo := strings.TrimRight(failure, "0123456789") + "1"
+		got := r.expect(t, 302, page, headers{"Cookie": session + "; " + longAgo})
+		if changed := strings.Join(got.header["Set-Cookie"], "\n"); strings.Contains(changed, "-session-") {
+			t.Errorf("%v changes the session: %s", ambiguous, changed)
+		}
+	}
+
+	s.Set(authserver.Behavior{Refresh: authserver.Response{Status: 500, Body: `{"error": "invalid_request"}`}}) // as from Dex
+	s.expect(t, 200, s.page, nil)
+	s.expectCalls(t, "/authorize", 2)
+	s.Set(authserver.Behavior{}) // it was an outage after all
+	r.expect(t, 200, page, headers{"Cookie": session})
+}
+
+func testRefreshWithFewerClaims(t *testing.T, r *rig) {
+	s := r.site(t, "fewer", `requiredClaims: [{claim: role, values: [admin]}]`)
+	s.expired(t, authserver.Behavior{})
+	login := s.next(t, s.page)
+	s.Set(authserver.Behavior{Claims: claims{"role": "admin"}})
+	s.expect(t, 200, login, nil)
 }

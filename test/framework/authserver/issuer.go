@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"encoding/json"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -28,8 +29,15 @@ type Behavior struct {
 	UserInfo  Claims            // added to the response of /userinfo
 	Failures  map[string]int    // statuses by path
 	Secret    string            // the client secret as it must appear in Authorization; "" means ClientSecret
+	Refresh   Response          // replaces the response to a refresh, and leaves the refresh token valid
 	NoIDToken bool
 	Down      bool // every response is 503
+}
+
+// Response is a fixed response. The zero value means none.
+type Response struct {
+	Status int
+	Body   string
 }
 
 // Issuer is an OpenID Connect provider that, unlike a [Provider], can misbehave. It logs in every browser
@@ -139,6 +147,11 @@ func (i *Issuer) serveTokens(w http.ResponseWriter, r *http.Request) {
 	if id, secret, _ := r.BasicAuth(); id != ClientID || secret != cmp.Or(i.behavior.Secret, ClientSecret) {
 		w.WriteHeader(http.StatusUnauthorized)
 		_ = json.NewEncoder(w).Encode(response{Error: "invalid_client"})
+		return
+	}
+	if fixed := i.behavior.Refresh; fixed.Status != 0 && r.PostFormValue("refresh_token") != "" {
+		w.WriteHeader(fixed.Status)
+		_, _ = io.WriteString(w, fixed.Body)
 		return
 	}
 	grant := cmp.Or(r.PostFormValue("code"), r.PostFormValue("refresh_token"))

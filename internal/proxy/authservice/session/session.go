@@ -113,3 +113,16 @@ func (j *Jar) MayRetry(s Session) bool {
 	seconds, err := strconv.ParseInt(deadline, 10, 64)
 	return err == nil && time.Now().Unix() < seconds
 }
+
+// RecordFailure notes that the provider was unavailable for the refresh of a session, and returns when that first
+// happened. A client that forges the time only gets to the login sooner.
+func (j *Jar) RecordFailure(s Session) (first time.Time) {
+	name, which := j.login.CookiePrefix+"failed", fmt.Sprint(s.Expiry.Unix(), "-")
+	text, recorded := strings.CutPrefix(j.cookies[name], which)
+	seconds, err := strconv.ParseInt(text, 10, 64)
+	if !recorded || err != nil {
+		seconds = time.Now().Unix()
+		j.set(name, which+strconv.FormatInt(seconds, 10), "", idleLifetime)
+	}
+	return time.Unix(seconds, 0)
+}
