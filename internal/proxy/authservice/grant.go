@@ -76,8 +76,8 @@ func (l *login) refresh(ctx context.Context, old session.Session) (session.Sessi
 		g.UserInfo = old.UserInfo
 	}
 	// Some providers send fewer claims than at a login. Such a session would get 403 for as long as it is refreshed.
-	if missing := l.checkComplete(g.Session); missing != nil {
-		return session.Session{}, errors.Join(missing, err)
+	if err := l.checkComplete(g.Session, err); err != nil {
+		return session.Session{}, err
 	}
 	return g.Session, nil
 }

@@ -5,15 +5,20 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"aether.io/aether/internal/proxy/authservice/provider"
 	"aether.io/aether/internal/proxy/authservice/session"
 )
+
+// claimNames lists the claims that a provider keeps elsewhere (OpenID Connect Core 1.0, 5.6.2).
+const claimNames = "_claim_names"
 
 // sessionClaims returns the claims of a session's ID token, together with those from the UserInfo endpoint.
 func sessionClaims(s session.Session) (claims, error) {
@@ -57,6 +62,7 @@ func (l *login) userInfo(ctx context.Context, id claims, accessToken string) (st
 	if json.Unmarshal(all["sub"], &subject) != nil || subject != id.text("sub") {
 		return "", errors.New("the UserInfo endpoint describes another subject")
 	}
+	wanted = append(wanted, claimNames)
 	if maps.DeleteFunc(all, func(name string, _ json.RawMessage) bool { return !slices.Contains(wanted, name) }); len(all) == 0 {
 		return "", nil
 	}
@@ -84,10 +90,34 @@ func (l *login) requestUserInfo(ctx context.Context, url, accessToken string) (a
 	switch {
 	case temporary(resp.StatusCode):
 		return nil, fmt.Errorf("%w: status %d", errUnavailable, resp.StatusCode)
+	case resp.StatusCode == http.StatusOK && strings.HasPrefix(strings.ToLower(resp.Header.Get("Content-Type")), "application/jwt"):
+		return l.readSignedUserInfo(ctx, resp.Body)
 	case resp.StatusCode != http.StatusOK, json.NewDecoder(resp.Body).Decode(&all) != nil:
 		return nil, fmt.Errorf("status %d without claims in JSON", resp.StatusCode)
 	}
 	return all, nil
+}
+
+// readSignedUserInfo verifies a response that is a JWT (OpenID Connect Core 1.0, 5.3.2).
+func (l *login) readSignedUserInfo(ctx context.Context, body io.Reader) (all map[string]json.RawMessage, err error) {
+	text, err := io.ReadAll(body)
+	if err != nil {
+		return nil, err
+	}
+	token := strings.TrimSpace(string(text))
+	c, err := readClaims(token)
+	if err != nil {
+		return nil, fmt.Errorf("%w; encrypted responses are not supported", err)
+	}
+	if c.at("iss") != nil && c.text("iss") != l.Issuer || c.at("aud") != nil && !slices.Contains(c.texts("aud"), l.ClientID) {
+		return nil, errors.New("the signed response has another issuer or audience")
+	}
+	payload, err := l.keys.VerifySignature(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(payload, &all)
+	return all, err
 }
 
 // completeClaims adds the claims of the UserInfo endpoint to a new session. It returns an error if a claim that the
@@ -95,17 +125,22 @@ func (l *login) requestUserInfo(ctx context.Context, url, accessToken string) (a
 func (l *login) completeClaims(ctx context.Context, g *grant) error {
 	var cause error
 	g.UserInfo, cause = l.userInfo(ctx, g.claims, g.accessToken)
-	if missing := l.checkComplete(g.Session); missing != nil {
-		return errors.Join(missing, cause)
-	}
-	return nil
+	return l.checkComplete(g.Session, cause)
 }
 
-// checkComplete returns an error if a session lacks a claim that the policy requires.
-func (l *login) checkComplete(s session.Session) error {
+// checkComplete returns an error if a session lacks a claim that the policy requires. cause is the failure of the
+// UserInfo endpoint, if any.
+func (l *login) checkComplete(s session.Session, cause error) error {
 	c, err := sessionClaims(s)
-	if required, _ := l.rules.absent(c); len(required) > 0 {
-		return errors.Join(fmt.Errorf("the provider did not send the required claims %q; check scopes", required), err)
+	required, _ := l.rules.absent(c)
+	switch distributed := slices.IndexFunc(required, func(name string) bool { return c.at(claimNames, name) != nil }); {
+	case len(required) == 0:
+		return nil
+	case distributed >= 0:
+		return errors.Join(fmt.Errorf("the provider sent the required claim %q as a distributed or aggregated claim, which is not supported; "+
+			"make the provider send fewer groups, or require a role instead", required[distributed]), cause)
+	case cause != nil, err != nil:
+		return fmt.Errorf("the ID token lacks the required claims %q: %w", required, errors.Join(cause, err))
 	}
-	return nil
+	return fmt.Errorf("the provider did not send the required claims %q; check scopes", required)
 }

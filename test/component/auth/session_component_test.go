@@ -104,12 +104,21 @@ func testLoginBesideTokens(t *testing.T, r *rig) {
 func testUserInfo(t *testing.T, r *rig) {
 	s := r.site(t, "info", `forwardTokenCookies: false, requiredClaims: [{claim: groups, values: [ops]}], claimHeaders: [{claim: email, header: X-Email}]`)
 	info := claims{"groups": []string{"ops"}, "email": "user@info.test"}
+	signed := func(by *authserver.Issuer, c claims) authserver.Behavior {
+		by.Set(authserver.Behavior{Claims: c})
+		return authserver.Behavior{SignedUserInfo: by.Token()}
+	}
 	for name, c := range map[string]struct {
 		authserver.Behavior
 		want  int
 		email string
 	}{
 		"only there":                {authserver.Behavior{UserInfo: info}, 200, "user@info.test"},
+		"signed":                    {signed(s.Issuer, info), 200, "user@info.test"},
+		"signed with another key":   {signed(authserver.NewIssuer(s.URL), info), 403, ""},
+		"signed for another client": {signed(s.Issuer, claims{"groups": "ops", "aud": "other"}), 403, ""},
+		"signed as another issuer":  {signed(s.Issuer, claims{"groups": "ops", "iss": "other"}), 403, ""},
+		"signed for another user":   {signed(s.Issuer, claims{"groups": "ops", "sub": "other"}), 403, ""},
 		"the ID token wins":         {authserver.Behavior{UserInfo: info, Claims: claims{"groups": "sales"}}, 403, ""},
 		"another subject":           {authserver.Behavior{UserInfo: claims{"groups": "ops", "sub": "other"}}, 403, ""},
 		"down":                      {authserver.Behavior{Failures: map[string]int{"/userinfo": 503}}, 503, ""},

@@ -23,15 +23,16 @@ type Claims = map[string]any
 
 // Behavior is what an [Issuer] does next.
 type Behavior struct {
-	Claims    Claims            // added to each token, or replacing its own
-	Metadata  map[string]string // replaces members of the discovery document
-	Lifetime  time.Duration     // of access tokens; 0 means an hour
-	UserInfo  Claims            // added to the response of /userinfo
-	Failures  map[string]int    // statuses by path
-	Secret    string            // the client secret as it must appear in Authorization; "" means ClientSecret
-	Refresh   Response          // replaces the response to a refresh, and leaves the refresh token valid
-	NoIDToken bool
-	Down      bool // every response is 503
+	Claims         Claims            // added to each token, or replacing its own
+	Metadata       map[string]string // replaces members of the discovery document
+	Lifetime       time.Duration     // of access tokens; 0 means an hour
+	UserInfo       Claims            // added to the response of /userinfo
+	Failures       map[string]int    // statuses by path
+	Secret         string            // the client secret as it must appear in Authorization; "" means ClientSecret
+	Refresh        Response          // replaces the response to a refresh, and leaves the refresh token valid
+	SignedUserInfo string            // a JWT that replaces the response of /userinfo
+	NoIDToken      bool
+	Down           bool // every response is 503
 }
 
 // Response is a fixed response. The zero value means none.
@@ -120,6 +121,11 @@ func (i *Issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/userinfo":
 		if !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ey") {
 			w.WriteHeader(http.StatusUnauthorized)
+		}
+		if i.behavior.SignedUserInfo != "" {
+			w.Header().Set("Content-Type", "application/jwt; charset=utf-8")
+			_, _ = io.WriteString(w, i.behavior.SignedUserInfo)
+			return
 		}
 		claims := Claims{"sub": "user"}
 		maps.Copy(claims, i.behavior.UserInfo)
