@@ -10,7 +10,7 @@ import (
 const point = `"kty":"OKP","crv":"Ed25519","x":"WGZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmY"`
 
 func TestParseKeys(t *testing.T) {
-	got, err := auth.ParseKeys([]byte(`{"keys": [{` + point + `, "use": "enc"}, {"kty": "OKP", "crv": "X25519", "use": "enc"},
+	got, _, err := auth.ParseKeys([]byte(`{"keys": [{` + point + `, "use": "enc"}, {"kty": "OKP", "crv": "X25519", "use": "enc"},
 		{` + point + `, "use": "sig", "note": "hunter2"}]}`))
 	if want := `{"keys":[{` + point + `}]}`; err != nil || got != want {
 		t.Errorf("got %s, %v; want %s", got, err, want)
@@ -27,10 +27,23 @@ func TestParseKeys(t *testing.T) {
 		"too large":         {strings.Repeat("hunter2", 10_000), "the limit is 65536"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := auth.ParseKeys([]byte(c.text)); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "hunter2") {
+			_, _, err := auth.ParseKeys([]byte(c.text))
+			if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "hunter2") {
 				t.Errorf("got %v, want %q and none of the input", err, c.want)
 			}
 		})
+	}
+}
+
+func TestParseKeysSkipsUnusableKeys(t *testing.T) {
+	for _, key := range []string{
+		`{"kty": "EC", "crv": "secp256k1", "x": "hunter2", "y": "hunter2"}`, `{"kty": "OKP", "crv": "Ed448", "x": "hunter2"}`,
+		`{"kty": "hunter2"}`, `{"kty": "RSA", "n": "hunter21", "e": "AQAB"}`, `{` + point + `, "alg": "hunter2"}`, `"hunter2"`, `null`,
+	} {
+		got, warning, err := auth.ParseKeys([]byte(`{"keys": [` + key + `, {` + point + `}]}`))
+		if err != nil || got != `{"keys":[{`+point+`}]}` || !strings.Contains(warning, "key 0") || strings.Contains(warning, "hunter2") {
+			t.Errorf("%s: got %s, %q, %v", key, got, warning, err)
+		}
 	}
 }
 
@@ -38,8 +51,8 @@ func TestParseKeys(t *testing.T) {
 func FuzzKeys(f *testing.F) {
 	f.Add([]byte(`{"keys": [{` + point + `}]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if keys, err := auth.ParseKeys(text); err == nil {
-			if again, err := auth.ParseKeys([]byte(keys)); err != nil || again != keys {
+		if keys, _, err := auth.ParseKeys(text); err == nil {
+			if again, _, err := auth.ParseKeys([]byte(keys)); err != nil || again != keys {
 				t.Errorf("keys %s became %s, %v", keys, again, err)
 			}
 		}

@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"aether.io/aether/internal/model/abridge"
 )
 
 const (
@@ -17,44 +19,57 @@ const (
 	maxKeysSize = 64 << 10
 	// minRSABits is the size that RFC 7518, 3.3 requires.
 	minRSABits = 2048
+	// maxSkipped limits the keys that a message describes.
+	maxSkipped = 3
 )
 
 // ParseKeys validates a JSON Web Key Set, and returns its signature keys with only the members that Envoy
 // reads. It rejects private and symmetric keys, because Envoy shows key sets in its configuration dump.
-func ParseKeys(jwks []byte) (string, error) {
+// It skips other unusable keys (RFC 7517, 5), and describes them in the warning.
+func ParseKeys(jwks []byte) (keys, warning string, err error) {
 	if len(jwks) > maxKeysSize {
-		return "", fmt.Errorf("has %d bytes, but the limit is %d", len(jwks), maxKeysSize)
+		return "", "", fmt.Errorf("has %d bytes, but the limit is %d", len(jwks), maxKeysSize)
 	}
 	var in struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if json.Unmarshal(jwks, &in) != nil { // the parser's errors quote the input
-		return "", errors.New(`must be a JSON Web Key Set of the form {"keys": [...]}`)
+		return "", "", errors.New(`must be a JSON Web Key Set of the form {"keys": [...]}`)
 	}
 	var out jose.JSONWebKeySet
+	var skipped []string
 	for i, text := range in.Keys {
 		key, err := ReadKey(text)
 		switch {
 		case err == nil && !key.IsPublic():
-			return "", fmt.Errorf("key %d is a private or symmetric key; list only public keys", i)
+			return "", "", fmt.Errorf("key %d is a private or symmetric key; list only public keys", i)
 		case key.Use != "" && key.Use != "sig":
 			continue
 		case err != nil:
-			return "", fmt.Errorf("key %d is not a valid RSA, EC or Ed25519 key", i)
+			skipped = append(skipped, fmt.Sprintf("key %d is not a valid RSA, P-256, P-384, P-521 or Ed25519 key", i))
+			continue
 		}
 		if err := checkKey(key); err != nil {
-			return "", fmt.Errorf("key %d: %w", i, err)
+			skipped = append(skipped, fmt.Sprintf("key %d: %v", i, err))
+			continue
 		}
 		out.Keys = append(out.Keys, jose.JSONWebKey{Key: key.Key, KeyID: key.KeyID, Algorithm: key.Algorithm})
 	}
+	if len(skipped) > 0 {
+		reasons := abridge.Names(skipped, maxSkipped)
+		if len(out.Keys) == 0 {
+			return "", "", fmt.Errorf("has no usable key: %s", reasons)
+		}
+		warning = "unusable keys are skipped: " + reasons
+	}
 	if len(out.Keys) == 0 {
-		return "", errors.New(`has no signature key in its list "keys"`)
+		return "", "", errors.New(`has no signature key in its list "keys"`)
 	}
 	text, err := json.Marshal(out)
 	if err != nil {
-		return "", fmt.Errorf("encode the keys: %w", err)
+		return "", "", fmt.Errorf("encode the keys: %w", err)
 	}
-	return string(text), nil
+	return string(text), warning, nil
 }
 
 // checkKey rejects the keys that Envoy would reject or silently ignore.

@@ -53,6 +53,8 @@ type Effect struct {
 	Invalid, Refs condition.Problem
 	// OptionalRefs fails ResolvedRefs too, but leaves the policy usable.
 	OptionalRefs condition.Problem
+	// Warnings extend the message of Accepted, and fail no condition.
+	Warnings []condition.Problem
 
 	Chains    []stage.Chain   // at most one per stage
 	Endpoints []route.OwnPath // the requests that the chains answer themselves

@@ -16,6 +16,9 @@ import (
 	"aether.io/aether/internal/routing/policy"
 )
 
+// ReasonSkippedKeys marks the warning about unusable keys in a key set. It selects the code of a finding.
+const ReasonSkippedKeys = "SkippedKeys"
+
 // Location is the result of looking up a target. The zero value belongs to another controller.
 type Location struct {
 	Gateways []key.Name        // the managed Gateways that the target belongs to
@@ -40,6 +43,9 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 				of := p.compiled.Get(c, usage{k, gw})
 				v, out.Message = verdict(of), p.noteEmptyServices(c, out.Message, of.Backends)
 				v.Rejected = v.Rejected.And(p.overflow(c, usage{k, gw}))
+				if len(out.Gateways) == 0 { // they are the same for every Gateway
+					out.Gaps = append(out.Gaps, of.Warnings...)
+				}
 			}
 			v.Rejected = v.Rejected.And(problem)
 			out.Gateways[gw] = v

@@ -107,6 +107,7 @@ func testKeyRotationAndOutages(t *testing.T, r *rig) {
 func testSameResultsAsEnvoy(t *testing.T, r *rig) {
 	login, forger := newIssuer(t, "login"), newIssuer(t, "login")
 	keys, now := login.keys(t), time.Now().Unix()
+	keys = strings.Replace(keys, "[", `[{"kty":"EC","crv":"secp256k1","x":"AQ","y":"AQ"},{"kty":"RSA","n":"AQAB","e":"AQAB"},`, 1)
 	r.apply(t, service(t, "same", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, keys) })))
 	var tokens []string
 	for _, changed := range []claims{

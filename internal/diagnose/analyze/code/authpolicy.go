@@ -5,6 +5,9 @@ import "aether.io/aether/internal/model/object"
 // AuthPolicyGap is the code for listeners that an AuthPolicy cannot protect.
 const AuthPolicyGap ID = "AET3313"
 
+// AuthPolicySkippedKeys is the code for unusable keys in a key set that also has a usable key.
+const AuthPolicySkippedKeys ID = "AET3314"
+
 // authPolicies returns the codes that only AuthPolicies have.
 func authPolicies() []Code {
 	return []Code{
@@ -24,6 +27,11 @@ func authPolicies() []Code {
 			ID: AuthPolicyGap, Severity: Warning, Title: "an AuthPolicy does not protect the TLS, TCP and UDP listeners of its target",
 			Meaning: "An AuthPolicy checks only HTTP and gRPC requests. Every client that reaches the Gateway can use its TLS, TCP and UDP listeners, even if the policy has clientIP.",
 			Fix:     "If those listeners may be open, name each HTTP and HTTPS listener with sectionName. Otherwise move them to another Gateway, and restrict it with service.loadBalancerSourceRanges in GatewayParameters.",
+		},
+		{
+			ID: AuthPolicySkippedKeys, Severity: Warning, Title: "a key set of an AuthPolicy has unusable keys",
+			Meaning: "Proxies use only the other keys of the set. A token that is signed with a skipped key gets 401.",
+			Fix:     "Correct or remove the keys named in the message. The first key has the number 0.",
 		},
 	}
 }

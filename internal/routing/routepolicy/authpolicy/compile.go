@@ -28,10 +28,11 @@ const (
 
 // compiler is the state of compiling one policy. It continues after a problem, so that the status lists all.
 type compiler struct {
-	env     routepolicy.Env
-	policy  *configv1.AuthPolicy
-	invalid []condition.Problem
-	refs    []condition.Problem
+	env      routepolicy.Env
+	policy   *configv1.AuthPolicy
+	invalid  []condition.Problem
+	refs     []condition.Problem
+	warnings []condition.Problem
 }
 
 func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
@@ -48,7 +49,7 @@ func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
 	if spec.ClientIP != nil {
 		model.Allow, model.Deny = c.ranges("spec.clientIP.allow", spec.ClientIP.Allow), c.ranges("spec.clientIP.deny", spec.ClientIP.Deny)
 	}
-	effect := routepolicy.Effect{Endpoints: loginPaths(model.Login)}
+	effect := routepolicy.Effect{Endpoints: loginPaths(model.Login), Warnings: c.warnings}
 	if len(c.invalid)+len(c.refs) == 0 {
 		var err error
 		if effect.Chains, effect.Resources, err = model.Encode(); err != nil {

@@ -6,6 +6,8 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/routepolicy"
 )
 
 func (c *compiler) token(spec *configv1.JWTAuth) *auth.Token {
@@ -28,8 +30,12 @@ func (c *compiler) token(spec *configv1.JWTAuth) *auth.Token {
 func providerPath(i int) string { return fmt.Sprintf("spec.jwt.providers[%d]", i) }
 
 func (c *compiler) keys(path string, spec configv1.JWTKeys) (out auth.Keys) {
-	parse := func(jwks []byte) (err error) {
-		out.Local, err = auth.ParseKeys(jwks)
+	parse := func(jwks []byte) error {
+		keys, warning, err := auth.ParseKeys(jwks)
+		out.Local = keys
+		if warning != "" {
+			c.warnings = append(c.warnings, at(path, condition.Problem{Reason: routepolicy.ReasonSkippedKeys, Message: warning}))
+		}
 		return err
 	}
 	switch {
