@@ -42,7 +42,7 @@ func (b *builder) builtInAuthentication() (f filters) {
 	token := b.policy.Token
 	switch {
 	case b.policy.Basic != nil:
-		return filters{authenticate: []wire.Message{b.policy.Basic.filter()}}
+		return filters{authenticate: []wire.Message{normalizeScheme(), b.policy.Basic.filter()}}
 	case b.policy.Login != nil:
 		f.login, token = []wire.Message{b.fallbackLogin(b.policy.Login)}, b.policy.Login.idToken()
 	case token == nil:
@@ -50,7 +50,7 @@ func (b *builder) builtInAuthentication() (f filters) {
 	case token.Cookie != "":
 		f.authenticate = []wire.Message{singleCookie(&b.Packer, token.Cookie)}
 	case token.Header == "": // the whole value of another header is verified
-		f.authenticate = []wire.Message{singleBearer(&b.Packer)}
+		f.authenticate = []wire.Message{normalizeScheme(), singleBearer(&b.Packer)}
 	}
 	f.authenticate = append(f.authenticate, token.filter())
 	if len(token.Required) > 0 { // in a later stage than the token, whose filter pauses while it fetches keys

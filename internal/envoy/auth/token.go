@@ -71,9 +71,7 @@ func (t Token) provider(p Provider) *jwtv3.JwtProvider {
 	case t.Header != "":
 		m.FromHeaders = []*jwtv3.JwtHeader{{Name: t.Header}}
 	default:
-		for _, scheme := range []string{"Bearer ", "bearer ", "BEARER "} { // Envoy's match is case-sensitive
-			m.FromHeaders = append(m.FromHeaders, &jwtv3.JwtHeader{Name: Authorization, ValuePrefix: scheme})
-		}
+		m.FromHeaders = []*jwtv3.JwtHeader{{Name: Authorization, ValuePrefix: "Bearer "}}
 	}
 	if p.Keys.Local != "" {
 		m.JwksSourceSpecifier = &jwtv3.JwtProvider_LocalJwks{LocalJwks: wire.Text(p.Keys.Local)}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base64"
 	"net/http"
 	"net/netip"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -38,8 +40,10 @@ func newBasic(spec *auth.Basic, o owner, p *passwords) basic {
 }
 
 func (b basic) check(ctx context.Context, r *request) answer {
-	user, password, sent := (&http.Request{Header: http.Header{"Authorization": {r.value(auth.Authorization)}}}).BasicAuth()
-	if !sent {
+	encoded, sent := r.credentials("Basic")
+	decoded, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "=")) // Envoy needs no padding either
+	user, password, complete := strings.Cut(string(decoded), ":")
+	if !sent || err != nil || !complete {
 		return b.challenge()
 	}
 	hash, known := b.Users[user]
@@ -50,12 +54,14 @@ func (b basic) check(ctx context.Context, r *request) answer {
 	case !right || !known:
 		return b.challenge()
 	}
-	d := auth.Decision{Expiry: reusableUntil(time.Time{})}
+	d := auth.Decision{Set: map[string]string{}, Expiry: reusableUntil(time.Time{})}
 	if b.UserHeader != "" {
-		d.Set = map[string]string{b.UserHeader: user}
+		d.Set[b.UserHeader] = user
 	}
 	if b.RemoveAuthorization {
 		d.Remove = []string{auth.Authorization}
+	} else {
+		r.normalizeScheme("Basic", &d)
 	}
 	return allow(d)
 }

@@ -48,12 +48,10 @@ func (b *bearer) find(r *request) (token string, alone bool) {
 		}
 		return token, len(b.cookie.FindAllStringIndex(r.value("cookie"), 2)) < 2
 	}
-	value := r.value(auth.Authorization)
-	scheme, token, _ := strings.Cut(value, " ")
-	if !strings.EqualFold(scheme, "bearer") {
-		return "", !strings.Contains(strings.ToLower(value), "bearer ")
+	token, sent := r.credentials("Bearer")
+	if !sent {
+		return "", !strings.Contains(strings.ToLower(r.value(auth.Authorization)), "bearer ")
 	}
-	token = strings.TrimLeft(token, " ")
 	return token, !strings.ContainsAny(token, " \t,;")
 }
 
@@ -88,7 +86,11 @@ func (b *bearer) check(ctx context.Context, r *request) answer {
 	case !forAudience(c.texts("aud"), b.Providers[i].Audiences):
 		return deny(http.StatusForbidden, "The token is for another audience.")
 	}
-	return b.rules.decide(c, expiry)
+	a := b.rules.decide(c, expiry)
+	if a.allowed && b.Header == "" && b.Cookie == "" {
+		r.normalizeScheme("Bearer", a.decision)
+	}
+	return a
 }
 
 func bearerChallenge(r *request) string {

@@ -56,6 +56,20 @@ func escapeNonASCII(uri string) string {
 // value returns all lines of a header, joined as in Envoy's cache of decisions.
 func (r *request) value(name string) string { return strings.Join(r.header.Values(name), ",") }
 
+// credentials returns the text after the scheme in Authorization, and whether the header has that scheme (RFC 9110, 11.4).
+func (r *request) credentials(scheme string) (string, bool) {
+	sent, rest, _ := strings.Cut(r.value(auth.Authorization), " ")
+	return strings.TrimLeft(rest, " "), len(sent) == len(scheme) && strings.EqualFold(sent, scheme)
+}
+
+// normalizeScheme gives the backend the same spelling of the scheme as Envoy's own checks do.
+func (r *request) normalizeScheme(scheme string, d *auth.Decision) {
+	credentials, _ := r.credentials(scheme)
+	if normal := scheme + " " + credentials; normal != r.value(auth.Authorization) {
+		d.Set[auth.Authorization] = normal
+	}
+}
+
 func (r *request) isPreflight() bool {
 	return r.Method == http.MethodOptions && r.header.Get("origin") != "" && r.header.Get("access-control-request-method") != "" &&
 		r.header.Get("upgrade") == ""

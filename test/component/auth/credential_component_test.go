@@ -31,6 +31,7 @@ func TestCredentials(t *testing.T) {
 		"password files":            testPasswordFiles,
 		"key rotation and outages":  testKeyRotationAndOutages,
 		"the same results as Envoy": testSameResultsAsEnvoy,
+		"spellings of a scheme":     testSchemeSpellings,
 		"preflights":                testAllowedPreflights,
 		"lists in headers":          testListsInHeaders,
 		"claims for a gRPC service": testClaimsForGRPC,
@@ -167,6 +168,33 @@ func testSameResultsAsEnvoy(t *testing.T, r *rig) {
 			if want, first, cached := result("local"), result("remote"), result("remote"); first != want || cached != want {
 				t.Errorf("token %d in %s: %s and then %s, but Envoy's filter gives %s", i, from.header, first, cached, want)
 			}
+		}
+	}
+}
+
+// allowPreflights moves a check from Envoy to the auth service.
+func testSchemeSpellings(t *testing.T, r *rig) {
+	login := newIssuer(t, "login")
+	keys := login.keys(t)
+	for normal, policy := range map[string]string{
+		basic("ann:example")["Authorization"]: `basic: {secretRef: {name: spelling}, allowPreflights: %t}`,
+		"Bearer " + login.token(t, nil):       `jwt: {providers: [{issuer: login, keys: {inline: '` + keys + `'}}], allowPreflights: %t}`,
+	} {
+		r.apply(t, secret("spelling", "auth", "ann:{SHA}"+annHash),
+			protected("envoy", fmt.Sprintf(policy, false)), protected("service", fmt.Sprintf(policy, true)))
+		scheme, value, _ := strings.Cut(normal, " ")
+		lower, upper := strings.ToLower(scheme), strings.ToUpper(scheme)
+		for _, page := range []string{"http://envoy.test/", "http://service.test/"} {
+			for _, spelling := range []string{scheme, lower, upper, lower[:2] + upper[2:], scheme + "  ", lower} {
+				r.expect(t, 200, page, headers{"Authorization": spelling + " " + value}).expectReceived(t, "authorization", normal)
+				r.expect(t, 401, page, headers{"Authorization": spelling + " YW5uOndyb25n"})
+			}
+			r.expect(t, 200, page, headers{"Authorization": strings.TrimRight(normal, "=")})
+			for _, malformed := range []string{scheme, value, scheme + value, scheme + "\t" + value, "Other " + value} {
+				r.expect(t, 401, page, headers{"Authorization": malformed})
+			}
+			twoLines := headers{"Authorization": normal, "authorization": scheme + " YW5uOndyb25n"}
+			r.expect(t, map[string]int{"Basic": 401, "Bearer": 403}[scheme], page, twoLines)
 		}
 	}
 }
