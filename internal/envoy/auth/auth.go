@@ -45,26 +45,29 @@ func (p Policy) Encode() ([]stage.Chain, []*resource.Resource, error) {
 		own = b.builtInAuthentication()
 		fallback = own
 	}
-	address, external := p.addressFilters(), b.externalFilters()
+	address := p.addressFilters()
+	external, externalFallback := b.externalFilters()
 	b.add(stage.Address, address, address)
 	b.add(stage.Login, own.login, fallback.login)
 	b.add(stage.Authenticate, own.authenticate, fallback.authenticate)
-	b.add(stage.Authorize, slices.Concat(own.claims, external), slices.Concat(fallback.claims, external))
+	b.add(stage.Authorize, slices.Concat(own.claims, external), slices.Concat(fallback.claims, externalFallback))
 	return b.chains, b.resources, b.Err()
 }
 
 // externalFilters returns the filters that ask the policy's authorization service, if it has one.
-func (b *builder) externalFilters() []wire.Message {
+func (b *builder) externalFilters() (own, fallback []wire.Message) {
 	switch e := b.policy.External; {
 	case e == nil:
-		return nil
 	case e.GRPC: // only a gRPC service can add any header to a backend's response
-		return []wire.Message{removeResponseHeader(hcm.FailHealthHeader), e.filter()}
-	case e.builtIn():
-		return []wire.Message{e.filter()}
+		own = []wire.Message{removeResponseHeader(hcm.FailHealthHeader), e.filter()}
+	case !e.builtIn():
+		own = []wire.Message{b.delegateExternal(e)}
+	case len(e.IdentityHeaders) > 0: // Envoy's filter keeps only the last line of a repeated header
+		return []wire.Message{b.delegateExternal(e)}, []wire.Message{e.filter()}
 	default:
-		return []wire.Message{b.delegateExternal(e)}
+		own = []wire.Message{e.filter()}
 	}
+	return own, own
 }
 
 // addressFilters returns the filters that run before any credential is read.

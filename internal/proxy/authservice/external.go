@@ -16,6 +16,9 @@ import (
 	"aether.io/aether/internal/envoy/auth"
 )
 
+// headersToRemove is the header in which an authorization service lists request headers that the backend must not get.
+const headersToRemove = "x-envoy-auth-headers-to-remove"
+
 // external asks an HTTP authorization service about each request.
 type external struct {
 	*auth.External
@@ -59,6 +62,10 @@ func (e external) ask(ctx context.Context, r *request) (answer, error) {
 		if e.ClearAuthorization && len(a.identity.Values(auth.Authorization)) == 0 {
 			a.removed = []string{auth.Authorization}
 		}
+		// As in Envoy's own check. Envoy ignores the names that are not identity headers.
+		for name := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(resp.Header.Values(headersToRemove), " "), ",", " ")) {
+			a.removed = append(a.removed, strings.ToLower(asUTF8(name)))
+		}
 		return a.with("set-cookie", cookies...), nil
 	case e.StatusOnly && status != http.StatusUnauthorized && status != http.StatusForbidden:
 		return fail(http.StatusInternalServerError, "The authorization service has failed.", fmt.Errorf("ask the authorization service: status %d", status)), nil
@@ -95,6 +102,9 @@ func (e external) headers(r *request) http.Header {
 		// Many servers cannot tell X_Original_URL from X-Original-URL.
 		if !endsHere(name) && (e.AllHeaders && !strings.Contains(name, "_") || slices.Contains(chosen, strings.ToLower(name))) {
 			out[name] = values
+			if !e.AllHeaders && name != "Cookie" { // one line, as in Envoy's own check
+				out.Set(name, r.value(name))
+			}
 		}
 	}
 	if e.URL != "" { // a trusted proxy may have passed on the client's value, and Host no longer tells

@@ -71,4 +71,35 @@ func TestForwardAuthentication(t *testing.T) {
 	if got := r.do(t, req); got.status != http.StatusTeapot {
 		t.Errorf("a path with a stray %% gets %d, want the service's answer", got.status)
 	}
+	t.Run("repeated headers", func(t *testing.T) { testRepeatedHeaders(t, r) })
+}
+
+// Envoy makes the check of the host envoy.test, and the auth service that of service.test.
+func testRepeatedHeaders(t *testing.T, r *rig) {
+	const policy = `external: {protocol: HTTP, backendRef: {name: repeat, port: 80}, requestHeaders: [X-Custom], %s}`
+	r.apply(t, service(t, "repeat", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		w.Header()["X-Groups"] = []string{"staff", "ops"}
+		w.Header()["Www-Authenticate"] = []string{"Basic", "Bearer"}
+		w.Header().Set("X-Envoy-Auth-Headers-To-Remove", "x-custom, Authorization")
+		describeCheck(w, req)
+	})), protected("envoy", fmt.Sprintf(policy, "")),
+		protected("service", fmt.Sprintf(policy, "identityHeaders: [X-Groups, X-Role, Authorization]")))
+	request := func(host string, status int) response {
+		return r.expect(t, status, "http://"+host+".test/a%2Fb//c;d?x=%20&y", headers{
+			"Authorization": strconv.Itoa(status), "X-Groups": "root", "x-groups": "admin", "X-Role": "root", "X-Custom": "1", "x-custom": "2",
+		})
+	}
+	got := request("service", 200)
+	for name, want := range (headers{"x-groups": "staff,ops", "x-role": "", "authorization": "", "x-custom": "1\n2"}) {
+		got.expectReceived(t, name, want)
+	}
+	for _, status := range []int{200, 302, 401} {
+		result := func(host string) string {
+			h := request(host, status).header
+			return strings.ReplaceAll(fmt.Sprintf("%q", [][]string{h["Set-Cookie"], h["Www-Authenticate"], h["X-Groups"], h["X-Check"]}), host, "")
+		}
+		if want, got := result("envoy"), result("service"); got != want || !strings.Contains(got, `["a=1" "b=2"]`) {
+			t.Errorf("status %d: the client gets %s, but %s from Envoy's check", status, got, want)
+		}
+	}
 }
