@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/net/http/httpproxy"
 
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/proxy"
+	"aether.io/aether/internal/proxy/authservice/provider"
 	"aether.io/aether/internal/proxy/core"
 )
 
@@ -47,6 +49,8 @@ func (f *flags) complete() error {
 	if f.config.Scope, err = f.subscription(); err != nil {
 		errs = append(errs, err)
 	}
+	env := httpproxy.FromEnvironment()
+	f.config.ForwardProxy = provider.ForwardProxy{URL: env.HTTPSProxy, NoProxy: env.NoProxy}
 	f.config.PodName = f.config.NodeID
 	f.config.DualStack = slices.ContainsFunc(f.podIPs, func(ip net.IP) bool { return ip.To4() == nil })
 	return errors.Join(errs...)

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/proxy/authservice/provider"
 	"aether.io/aether/internal/proxy/core"
 	"aether.io/aether/internal/proxy/drain"
 )
@@ -13,4 +14,6 @@ type Config struct {
 	Drain       drain.Timing
 	SPIRESocket string // SPIRE's Workload API, as unix:///path; required with SPIRETrustDomain
 	DrainSocket string // Unix socket for drain requests; optional
+
+	ForwardProxy provider.ForwardProxy // for the calls of AuthPolicies; optional
 }

@@ -68,7 +68,8 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	auth, err := authservice.New(authservice.Config{
-		Socket: bootstrap.AuthSocket(c.XDSSocket), CallSocket: bootstrap.CallSocket(c.AdminSocket), Secret: p.XDS.Secret, Log: c.Log, Registerer: c.Metrics,
+		Socket: bootstrap.AuthSocket(c.XDSSocket), CallSocket: bootstrap.CallSocket(c.AdminSocket), Secret: p.XDS.Secret,
+		ForwardProxy: c.ForwardProxy, Log: c.Log, Registerer: c.Metrics,
 	})
 	if err != nil {
 		return err

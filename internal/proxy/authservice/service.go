@@ -44,9 +44,10 @@ type Config struct {
 	Socket     string // where to serve
 	CallSocket string // where Envoy forwards requests to clusters
 	// Secret returns the resource of a check, or nil. A name always has the same content.
-	Secret     func(name string) *resource.Resource
-	Log        *slog.Logger          // optional
-	Registerer prometheus.Registerer // optional
+	Secret       func(name string) *resource.Resource
+	Log          *slog.Logger          // optional
+	Registerer   prometheus.Registerer // optional
+	ForwardProxy provider.ForwardProxy // optional
 }
 
 // Service implements Envoy's external authorization protocol.
@@ -71,7 +72,8 @@ func New(c Config) (*Service, error) {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	s := &Service{
-		config: c, checks: lru.New(maxChecks), client: provider.New(c.CallSocket), passwords: newPasswords(), refreshes: newRefreshes(),
+		config: c, checks: lru.New(maxChecks), client: provider.New(c.CallSocket, c.ForwardProxy),
+		passwords: newPasswords(), refreshes: newRefreshes(),
 		logLoad: rate.Sometimes{Interval: logInterval},
 		results: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aether_auth_checks_total",

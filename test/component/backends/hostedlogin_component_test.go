@@ -37,6 +37,7 @@ func TestLoginAtAHostedProvider(t *testing.T) {
 		dns.Set(name, node)
 	}
 	dns.Set("loopback.test", guarded["loopback"])
+	tunneled := startTunneledProvider(t, ca)
 
 	cases := []struct {
 		name, fields string
@@ -59,7 +60,7 @@ spec:
   oidc: {issuer: "https://www.example.com", clientID: shop, secretRef: {name: client}, redirectScheme: https, %[2]s}
 `, c.name, c.fields)
 	}
-	w := startExternal(t, manifests, ca)
+	w := startExternal(t, manifests+tunneled.manifests(node), ca)
 	w.waitForStatus("authpolicy", "issuer-alone", "allowExternalNames") // the other Gateway has not opted in
 	for _, c := range cases {
 		resp := must.Get(issuer.Browser(port + w.offset).Get("https://" + c.name + ".example.com/"))(t)
@@ -67,6 +68,7 @@ spec:
 			t.Errorf("%s: status %d, want %d\n%s", c.name, resp.StatusCode, c.want, w.Dump())
 		}
 	}
+	tunneled.check(t, w)
 	if n := connections.Load(); n > 0 {
 		t.Errorf("the proxy opened %d connections to local addresses", n)
 	}

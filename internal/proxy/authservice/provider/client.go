@@ -32,25 +32,28 @@ const (
 
 // Client is safe for concurrent use.
 type Client struct {
-	envoy, direct *http.Transport
+	envoy, direct, tunnel *http.Transport
 
 	mu        sync.Mutex // makes the lookup and creation of a document one step
 	documents *lru.Cache
 }
 
 // New returns a Client that reaches clusters through Envoy's listener on the given socket.
-func New(socket string) *Client {
+func New(socket string, forward ForwardProxy) *Client {
 	transport := func(dial func(context.Context, string, string) (net.Conn, error)) *http.Transport {
 		return &http.Transport{
 			DialContext: dial, DisableCompression: true, MaxResponseHeaderBytes: wire.MaxCallResponse, TLSHandshakeTimeout: Timeout,
 			MaxIdleConns: maxIdle, MaxIdleConnsPerHost: maxIdle, IdleConnTimeout: idleTimeout,
 		}
 	}
+	tunnel := transport((&net.Dialer{Timeout: Timeout}).DialContext) // the operator's proxy may have a local address
+	tunnel.Proxy, tunnel.GetProxyConnectHeader, tunnel.OnProxyConnectResponse = forward.selector(), guardTunnel, checkTunnel
 	return &Client{
 		envoy: transport(func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		}),
 		direct:    transport((&net.Dialer{Control: refuseGuarded, Timeout: Timeout}).DialContext),
+		tunnel:    tunnel,
 		documents: lru.New(maxDocuments),
 	}
 }
@@ -67,6 +70,7 @@ func refuseGuarded(_, address string, _ syscall.RawConn) error {
 func (c *Client) Close() {
 	c.envoy.CloseIdleConnections()
 	c.direct.CloseIdleConnections()
+	c.tunnel.CloseIdleConnections()
 }
 
 // HTTP returns a client for an endpoint. It follows no redirects, and returns only complete responses of
@@ -92,6 +96,8 @@ func (r route) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 		req.Header.Set(wire.CallClusterHeader, r.cluster)
 		req.URL.Scheme, req.URL.Host = "http", "envoy" // req.Host remains, and the cluster decides about TLS
+	} else if proxy, err := r.tunnel.Proxy(req); proxy != nil || err != nil { // the transport returns the error
+		transport = r.tunnel
 	}
 	resp, err := transport.RoundTrip(req)
 	if err != nil {

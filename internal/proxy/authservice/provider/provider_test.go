@@ -19,7 +19,7 @@ func TestDocument(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fetches atomic.Int32
 		var hangs atomic.Bool
-		d := documentFor(New(""), "key", func(ctx context.Context) (*int32, error) {
+		d := documentFor(New("", ForwardProxy{}), "key", func(ctx context.Context) (*int32, error) {
 			if hangs.Load() {
 				<-ctx.Done()
 				return nil, errors.New("down")
