@@ -256,6 +256,13 @@ proxy:
   # Seconds that a new proxy pod must be ready before a rollout replaces the next one. Set it to the time that
   # your load balancer takes to start using a new pod.
   minReadySeconds: 0
+  # The forward proxy for the https URLs that AuthPolicies call without a backendRef, such as hosted identity
+  # providers. No other traffic uses it.
+  forwardProxy:
+    # URL of the forward proxy, such as http://proxy.example.com:3128. Empty means direct connections.
+    url: ""
+    # Hosts, domains and CIDRs to reach directly, as in NO_PROXY.
+    noProxy: []
   # Resources of the aether-proxy container. The last known good configuration is stored in memory and counts
   # toward the limit.
   resources:

@@ -104,6 +104,10 @@ spec:
         # Without a limit, this is the node's allocatable memory.
         - name: ENVOY_MEMORY_LIMIT
           valueFrom: {resourceFieldRef: {containerName: envoy, resource: limits.memory, divisor: "1"}}
+        {{- if (.Values.proxy.forwardProxy).url }}
+        - {name: HTTPS_PROXY, value: {{ .Values.proxy.forwardProxy.url | quote }}}
+        - {name: NO_PROXY, value: {{ join "," .Values.proxy.forwardProxy.noProxy | quote }}}
+        {{- end }}
       ports:
         - {name: metrics, containerPort: 8080}
         - {name: health, containerPort: 8082}

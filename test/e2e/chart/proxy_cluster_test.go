@@ -161,6 +161,18 @@ func TestWorkersFollowCPU(t *testing.T) {
 	}
 }
 
+func TestForwardProxyReachesAllProxies(t *testing.T) {
+	rendered := render(t, noCertificate, "--set=proxy.forwardProxy.url=http://proxy.test:3128,proxy.forwardProxy.noProxy={a.test,b.test}")
+	variables := []corev1.EnvVar{{Name: "HTTPS_PROXY", Value: "http://proxy.test:3128"}, {Name: "NO_PROXY", Value: "a.test,b.test"}}
+	for _, d := range []*appsv1.Deployment{sharedDeployment(t, rendered), dedicatedDeployment(t, rendered, nil)} {
+		for _, want := range variables {
+			if env := d.Spec.Template.Spec.InitContainers[0].Env; !slices.Contains(env, want) {
+				t.Errorf("%s: the environment %v lacks %v", d.Name, env, want)
+			}
+		}
+	}
+}
+
 func TestRolloutSettingsReachAllProxies(t *testing.T) {
 	rendered := render(t, noCertificate, "--set=proxy.minReadySeconds=700,sharedProxy.drain.delaySeconds=120,sharedProxy.drain.timeoutSeconds=180")
 	for _, d := range []*appsv1.Deployment{sharedDeployment(t, rendered), dedicatedDeployment(t, rendered, nil)} {
