@@ -6,40 +6,40 @@ images:
   # The aether-controller image.
   controller:
     # Image repository.
-    repository: aether.io/aether-controller
-    # Image tag. Defaults to the chart's appVersion.
+    repository: aether.invalid/aether-controller
+    # Image tag. Defaults to the image that was pushed with the chart, or else to the chart's appVersion.
     tag: ""
     # Image digest (sha256:…). Overrides the tag.
     digest: ""
   # The aether-proxy image, which runs next to each Envoy.
   proxy:
     # Image repository.
-    repository: aether.io/aether-proxy
-    # Image tag. Defaults to the chart's appVersion.
+    repository: aether.invalid/aether-proxy
+    # Image tag. Defaults to the image that was pushed with the chart, or else to the chart's appVersion.
     tag: ""
     # Image digest (sha256:…). Overrides the tag.
     digest: ""
   # The aether-agent image, which also contains the CNI plugin. Used only by the mesh.
   agent:
     # Image repository.
-    repository: aether.io/aether-agent
-    # Image tag. Defaults to the chart's appVersion.
+    repository: aether.invalid/aether-agent
+    # Image tag. Defaults to the image that was pushed with the chart, or else to the chart's appVersion.
     tag: ""
     # Image digest (sha256:…). Overrides the tag.
     digest: ""
   # The aether-registrar image, which only the mesh uses.
   registrar:
     # Image repository.
-    repository: aether.io/aether-registrar
-    # Image tag. Defaults to the chart's appVersion.
+    repository: aether.invalid/aether-registrar
+    # Image tag. Defaults to the image that was pushed with the chart, or else to the chart's appVersion.
     tag: ""
     # Image digest (sha256:…). Overrides the tag.
     digest: ""
   # The aetherctl image, which the Job that removes the mesh runs.
   aetherctl:
     # Image repository.
-    repository: aether.io/aetherctl
-    # Image tag. Defaults to the chart's appVersion.
+    repository: aether.invalid/aetherctl
+    # Image tag. Defaults to the image that was pushed with the chart, or else to the chart's appVersion.
     tag: ""
     # Image digest (sha256:…). Overrides the tag.
     digest: ""

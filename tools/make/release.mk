@@ -25,8 +25,8 @@ images: $(EMBEDDED) ## write container images and Helm values to dist/images/ (R
 	@$(RELEASE) -registry '$(REGISTRY)' images
 
 .PHONY: dist
-dist: $(EMBEDDED) ## write program archives, packaged charts and checksums to dist/ (PLATFORMS, VERSION)
-	@$(RELEASE) dist
+dist: $(EMBEDDED) ## write program archives, packaged charts and checksums to dist/ (PLATFORMS, VERSION, REGISTRY)
+	@$(RELEASE) -registry '$(REGISTRY)' dist
 
 .PHONY: release
 release: $(EMBEDDED) ## write a version's images, charts, archives, SBOMs and checksums to dist/release-VERSION/ (VERSION=1.2.3, REGISTRY, PLATFORMS)

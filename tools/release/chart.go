@@ -8,11 +8,14 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"strconv"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/yaml"
 
 	"aether.io/aether/internal/packaging/archive"
+	"aether.io/aether/internal/packaging/oci"
 )
 
 var chartVersionLines = regexp.MustCompile(`(?m)^(version|appVersion):.*\n?`)
@@ -47,8 +50,28 @@ func (r release) charts() ([]chart, error) {
 	return charts, nil
 }
 
-// packageChart packages a chart without its Go files. The appVersion becomes the image tag.
-func (r release) packageChart(c chart) (artifact, error) {
+// writeCharts writes the packaged charts, and returns their file names.
+func (r release) writeCharts(images values) ([]string, error) {
+	charts, err := r.charts()
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, c := range charts {
+		packaged, err := r.packageChart(c, images)
+		if err != nil {
+			return nil, fmt.Errorf("package %s: %w", c.dir, err)
+		}
+		if err := r.writeArtifact(packaged); err != nil {
+			return nil, err
+		}
+		names = append(names, packaged.name)
+	}
+	return names, nil
+}
+
+// packageChart packages a chart without its Go files. If the images were pushed, they become the defaults of the aether chart.
+func (r release) packageChart(c chart, images values) (artifact, error) {
 	files, err := archive.ReadDir(filepath.Join(r.root, c.dir))
 	if err != nil {
 		return artifact{}, err
@@ -57,10 +80,31 @@ func (r release) packageChart(c chart) (artifact, error) {
 	if files["LICENSE"], err = archive.Read(filepath.Join(r.root, "LICENSE")); err != nil {
 		return artifact{}, err
 	}
+	if c.dir == mainChart && r.pushed(images) {
+		if err := pinImages(files, images); err != nil {
+			return artifact{}, err
+		}
+	}
 	packaged := chartVersion(c.Version, r.version)
 	text := chartVersionLines.ReplaceAll(files["Chart.yaml"].Data, nil)
 	files["Chart.yaml"] = archive.Regular(fmt.Appendf(text, "\nversion: %q\nappVersion: %q\n", packaged, r.version))
 	return artifact{name: c.Name + "-" + packaged + ".tgz", encode: files.In(c.Name).TarGzip}, nil
+}
+
+// pinImages writes the repositories into a chart's values, and the digests into the file that the template
+// aether.defaultImage reads. The values are edited as text, which keeps their comments.
+func pinImages(files archive.Files, images values) error {
+	list, err := yaml.Marshal(images)
+	if err != nil {
+		return err
+	}
+	files["files/images.yaml"] = archive.Regular(list)
+	text := string(files["values.yaml"].Data)
+	for _, image := range images.Images {
+		text = strings.ReplaceAll(text, oci.DefaultRegistry+"/"+path.Base(image.Repository), strconv.Quote(image.Repository))
+	}
+	files["values.yaml"] = archive.Regular([]byte(text))
+	return nil
 }
 
 // chartVersion returns the version of a packaged chart. Helm requires SemVer, so any other build

@@ -43,6 +43,13 @@ func (r release) complete(ctx context.Context) error {
 	if err := r.releaseImages(ctx, plan, common); err != nil {
 		return err
 	}
+	images, err := readValues(filepath.Join(r.out, "values.yaml"))
+	if err != nil {
+		return err
+	}
+	if _, err := r.writeCharts(images); err != nil {
+		return err
+	}
 	files, err := os.ReadDir(r.out)
 	if err != nil {
 		return err
@@ -69,9 +76,6 @@ func (r release) commitTime(ctx context.Context) (time.Time, error) {
 
 // describeArchive writes the SBOM of a program archive. Charts contain no third-party code, and get none.
 func (r release) describeArchive(subject sbom.Subject, a artifact) (err error) {
-	if len(a.binaries) == 0 {
-		return nil
-	}
 	subject.Name, subject.Binaries = a.name, a.binaries
 	if subject.SHA256, err = checksum(filepath.Join(r.out, a.name)); err != nil {
 		return err

@@ -134,6 +134,7 @@ func TestRelease(t *testing.T) {
 		if got := bom.Metadata.Component; !found || got.Name != address+"/aether-agent" || !strings.HasPrefix(got.PackageURL, "pkg:oci/aether-agent@sha256%3A"+hex+"?") {
 			t.Errorf("the SBOM describes %s (%s), but the values select %+v", got.Name, got.PackageURL, selected.Images["agent"])
 		}
+		s.checkChartImage(releaseDir+"aether-0.3.0.tgz", selected.Images["agent"])
 		if slices.Contains(s.releaseFiles(), agent+".tar") {
 			t.Error("the image archive of the previous run remains")
 		}

@@ -3,8 +3,10 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -25,8 +27,18 @@ func (r release) dist(ctx context.Context) error {
 	if err := r.invalidate(checksumsFile); err != nil {
 		return err
 	}
-	var names []string
-	err := r.writeArchives(ctx, func(a artifact) error {
+	images, err := readValues(filepath.Join(r.out, valuesFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if r.registry != "" && !r.pushed(images) {
+		fmt.Fprintln(r.progress, "warning: the chart names no pushed images: first run make images with the same REGISTRY and VERSION")
+	}
+	names, err := r.writeCharts(images)
+	if err != nil {
+		return err
+	}
+	err = r.writeArchives(ctx, func(a artifact) error {
 		names = append(names, a.name)
 		return nil
 	})
@@ -36,37 +48,25 @@ func (r release) dist(ctx context.Context) error {
 	return r.writeChecksums(names)
 }
 
-// writeArchives writes the packaged charts and an archive for each target, and calls written after each.
+func (r release) writeArtifact(a artifact) error {
+	var data bytes.Buffer
+	if err := a.encode(&data); err != nil {
+		return fmt.Errorf("encode %s: %w", a.name, err)
+	}
+	return r.write(a.name, data.Bytes())
+}
+
+// writeArchives writes an archive for each target, and calls written after each.
 func (r release) writeArchives(ctx context.Context, written func(artifact) error) error {
-	add := func(a artifact) error {
-		var data bytes.Buffer
-		if err := a.encode(&data); err != nil {
-			return fmt.Errorf("encode %s: %w", a.name, err)
-		}
-		if err := r.write(a.name, data.Bytes()); err != nil {
-			return err
-		}
-		return written(a)
-	}
-	charts, err := r.charts()
-	if err != nil {
-		return err
-	}
-	for _, c := range charts {
-		packaged, err := r.packageChart(c)
-		if err != nil {
-			return fmt.Errorf("package %s: %w", c.dir, err)
-		}
-		if err := add(packaged); err != nil {
-			return err
-		}
-	}
 	for _, target := range r.targets {
 		programs, err := r.programArchive(ctx, target)
 		if err != nil {
 			return err
 		}
-		if err := add(programs); err != nil {
+		if err := r.writeArtifact(programs); err != nil {
+			return err
+		}
+		if err := written(programs); err != nil {
 			return err
 		}
 	}

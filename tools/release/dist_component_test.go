@@ -90,6 +90,31 @@ func TestDist(t *testing.T) {
 	})
 }
 
+func (s tree) checkChartImage(chart string, want imageValues) {
+	s.t.Helper()
+	contents, _ := s.unpack(chart)
+	var defaults, pinned values
+	must.NoError(s.t, yaml.Unmarshal(contents["aether/values.yaml"], &defaults))
+	must.NoError(s.t, yaml.Unmarshal(contents["aether/files/images.yaml"], &pinned))
+	if defaults.Images["agent"] != (imageValues{Repository: want.Repository}) || pinned.Images["agent"].Digest != want.Digest {
+		s.t.Errorf("%s has the defaults %+v and pins %+v, want %+v", chart, defaults, pinned, want)
+	}
+}
+
+func TestDistPinsOnlyImagesOfItsVersionAndRegistry(t *testing.T) {
+	s, address := newTree(t), startRegistry(t, "correct")
+	run := func(args ...string) {
+		must.NoError(t, s.run(append([]string{"-platforms", "linux/" + runtime.GOARCH, "-registry", address}, args...)...))
+	}
+	run("images")
+	run("dist")
+	s.checkChartImage("aether-1.2.3.tgz", must.Get(readValues(s.output(valuesFile)))(t).Images["agent"])
+	for _, other := range []string{"-version=1.2.3", "-registry=", "-registry=" + address + "/other"} {
+		run(other, "dist")
+		s.checkChartImage("aether-1.2.3.tgz", imageValues{Repository: "aether.invalid/aether-agent"})
+	}
+}
+
 func TestModuleWithoutLicenseIsRejected(t *testing.T) {
 	s := newTree(t)
 	must.NoError(t, os.Remove(filepath.Join(s.root, "library/LICENSE")))

@@ -36,7 +36,7 @@ func newTree(t *testing.T) tree {
 		"library/copied/copied.go":       "package copied\n",
 		"library/copied/COPYING":         "license of copied code",
 		"charts/aether/Chart.yaml":       "apiVersion: v2\nname: aether\nversion: 0.3.0\nappVersion: 0.3.0\nkubeVersion: '>= 1.30'",
-		"charts/aether/values.yaml":      "images: {agent: {repository: aether.io/aether-agent}, envoy: {repository: example.test/envoy, tag: v1.2.0}}\nother: 1\n",
+		"charts/aether/values.yaml":      "images: {agent: {repository: aether.invalid/aether-agent}, envoy: {repository: example.test/envoy, tag: v1.2.0}}\nother: 1\n",
 		"charts/aether/templates/a.yaml": "",
 		"charts/aether/.DS_Store":        "",
 		"charts/aether/embed.go":         "",

@@ -37,7 +37,7 @@ var machines = map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AA
 
 func (s tree) savedImage(program, arch string) v1.Image {
 	s.t.Helper()
-	tag, err := name.NewTag("aether.io/" + program + ":v1.2.3")
+	tag, err := name.NewTag("aether.invalid/" + program + ":v1.2.3")
 	must.NoError(s.t, err)
 	image, err := tarball.ImageFromPath(s.output("images/linux-"+arch+"/"+program+".tar"), &tag)
 	must.NoError(s.t, err)
@@ -56,7 +56,7 @@ func (s tree) checkValues(want imageValues) {
 func TestImagesCoverEveryProgramAndArchitecture(t *testing.T) {
 	s := newTree(t)
 	must.NoError(t, s.run("images"))
-	s.checkValues(imageValues{Repository: "aether.io/aether-agent", Tag: "v1.2.3"})
+	s.checkValues(imageValues{Repository: "aether.invalid/aether-agent", Tag: "v1.2.3"})
 	for _, program := range []string{"aether-agent", "aetherctl"} {
 		for arch := range machines {
 			t.Run(program+" "+arch, func(t *testing.T) { checkImage(t, s.savedImage(program, arch), program, arch) })
@@ -117,7 +117,7 @@ func TestPlatformsNarrowsImages(t *testing.T) {
 	s := newTree(t)
 	// Unquoted, YAML would read this commit hash as a number.
 	must.NoError(t, s.run("-platforms", "linux/arm64 darwin/arm64", "-version", "1234e56", "images"))
-	s.checkValues(imageValues{Repository: "aether.io/aether-agent", Tag: "1234e56"})
+	s.checkValues(imageValues{Repository: "aether.invalid/aether-agent", Tag: "1234e56"})
 	got, err := fs.Glob(os.DirFS(s.output("images")), "*/*")
 	must.NoError(t, err)
 	if diff := cmp.Diff([]string{"linux-arm64/aether-agent.tar", "linux-arm64/aetherctl.tar"}, got); diff != "" {

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -12,8 +13,9 @@ import (
 )
 
 const (
-	valuesFile   = "images/values.yaml"        // in the output directory
-	defaultsFile = "charts/aether/values.yaml" // in the source tree
+	valuesFile   = "images/values.yaml" // in the output directory
+	mainChart    = "charts/aether"      // in the source tree
+	defaultsFile = mainChart + "/values.yaml"
 )
 
 // values is the part of the aether chart's values that selects images.
@@ -30,15 +32,29 @@ type imageValues struct {
 
 // defaultValues reads the values of the aether chart.
 func (r release) defaultValues() (values, error) {
-	text, err := os.ReadFile(filepath.Join(r.root, defaultsFile))
+	return readValues(filepath.Join(r.root, defaultsFile))
+}
+
+func readValues(file string) (values, error) {
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return values{}, err
 	}
-	var defaults values
-	if err := yaml.Unmarshal(text, &defaults); err != nil {
-		return values{}, fmt.Errorf("parse %s: %w", defaultsFile, err)
+	var v values
+	if err := yaml.Unmarshal(text, &v); err != nil {
+		return values{}, fmt.Errorf("parse %s: %w", file, err)
 	}
-	return defaults, nil
+	return v, nil
+}
+
+// pushed reports whether v selects images of this version in this registry.
+func (r release) pushed(v values) bool {
+	for _, image := range v.Images {
+		if image.Digest == "" || image.Tag != r.version || image.Repository != r.repository(path.Base(image.Repository)) {
+			return false
+		}
+	}
+	return len(v.Images) > 0
 }
 
 // writeValues writes Helm values for the published programs that the chart runs. The chart's default

@@ -21,9 +21,27 @@ app.kubernetes.io/component: {{ .component }}
 {{- define "aether.image" -}}
 {{- if .image.digest -}}
 {{ .image.repository }}@{{ .image.digest }}
+{{- else if .image.tag -}}
+{{ .image.repository }}:{{ .image.tag }}
 {{- else -}}
-{{ .image.repository }}:{{ .image.tag | default .root.Chart.AppVersion }}
+{{ include "aether.defaultImage" . }}
 {{- end -}}
+{{- end }}
+
+{{/*
+The reference of an image without a tag or digest. A packaged chart lists its pushed images in files/images.yaml.
+As default values, their digests would override a user's tag, and helm upgrade --reuse-values would keep the old ones.
+That flag also keeps aether.io, the default registry before 0.4.0, which does not belong to the project.
+*/}}
+{{- define "aether.defaultImage" -}}
+{{- $repository := regexReplaceAll "^aether\\.io/" .image.repository "aether.invalid/" }}
+{{- $reference := printf "%s:%s" $repository .root.Chart.AppVersion }}
+{{- range (.root.Files.Get "files/images.yaml" | fromYaml).images }}
+{{- if has $repository (list .repository (print "aether.invalid/" (base .repository))) }}
+{{- $reference = printf "%s@%s" .repository .digest }}
+{{- end }}
+{{- end }}
+{{- $reference }}
 {{- end }}
 
 {{/* The controller's SPIFFE ID, which proxies verify. */}}

@@ -265,7 +265,7 @@ func clientFaults() map[string]func(rig) {
 		"wire version skew": func(r rig) {
 			skewed := health.Facts{Configured: true, Envoy: true, HasSVID: true, Skewed: true, StreamErr: errors.New("client wire version 2 does not match controller wire version 1")}
 			r.stub(r.pod(sharedProxy, "skewed", nil), health.State{}.Next(skewed, time.Now()))
-			r.expect(outcome{wireVersion: "failed … Pod aether-system/skewed: image aether.io/aether-proxy … wire version 2 … roll back", proxies: "failed … Degraded WireVersionMismatch"})
+			r.expect(outcome{wireVersion: "failed … Pod aether-system/skewed: image aether.invalid/aether-proxy … wire version 2 … roll back", proxies: "failed … Degraded WireVersionMismatch"})
 		},
 		"denied pod": func(r rig) {
 			p := r.pod(sharedProxy, "denied", nil)
@@ -467,7 +467,7 @@ func testControllerDown(r rig) {
 	}
 	r.run("image", func(r rig) {
 		r.setState(r.pod(controllerDeployment, "controller-1", nil), "", waiting("ErrImagePull"))
-		r.expect(skipped(controllerPods, outcome{controllerPods: "failed … cannot pull image aether.io/aether-controller … images.*", caSecret: "ok", trustBundle: "ok"}))
+		r.expect(skipped(controllerPods, outcome{controllerPods: "failed … cannot pull image aether.invalid/aether-controller … images.*", caSecret: "ok", trustBundle: "ok"}))
 	})
 	r.run("external CA", func(r rig) {
 		external := []string{"--discovery-ca-mode=external", "--discovery-ca-secret=absent"}

@@ -11,8 +11,8 @@ import (
 )
 
 // DefaultRegistry is the registry in the chart's default values. It names images that are loaded
-// directly into nodes.
-const DefaultRegistry = "aether.io"
+// directly into nodes. RFC 6761 reserves the domain, so a node that lacks an image cannot pull another party's.
+const DefaultRegistry = "aether.invalid"
 
 // RootsPath is the location of the system CA certificates in an image.
 const RootsPath = "/etc/ssl/certs/ca-certificates.crt"

@@ -118,12 +118,18 @@ func (r Release) Images(ctx context.Context) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		args = append(args, "--set-string", "images."+key+".tag="+tag)
+		args = append(args, "--set-string", repositoryValue(key, byTag[key]), "--set-string", "images."+key+".tag="+tag)
 	}
 	controller, err := r.tag("aether-controller")
 	if err != nil {
 		return nil, err
 	}
 	digest, err := r.Cluster.Pin(ctx, oci.DefaultRegistry+"/aether-controller:"+controller)
+	args = append(args, "--set-string", repositoryValue("controller", "aether-controller"))
 	return append(args, "--set-string", "images.controller.digest="+digest), err
+}
+
+// repositoryValue selects the repository that Load uses. The charts of earlier releases default to another.
+func repositoryValue(key, program string) string {
+	return "images." + key + ".repository=" + oci.DefaultRegistry + "/" + program
 }

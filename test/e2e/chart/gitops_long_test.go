@@ -37,7 +37,7 @@ func TestLongGitOpsGuideWithRenderedTemplates(t *testing.T) {
 			g.replace("charts/aether/Chart.yaml", `(?m)^(version|appVersion): .*`, "$1: 99.0.0")
 			aether.sync()
 			aether.checkInSync()
-			expect("aether.io/aether-agent:99.0.0", "daemonset/aether-agent", "--output=jsonpath={.spec.template.spec.initContainers[0].image}")
+			expect("aether.invalid/aether-agent:99.0.0", "daemonset/aether-agent", "--output=jsonpath={.spec.template.spec.initContainers[0].image}")
 			expect("Y2E=", webhook, "--output=jsonpath={.webhooks[0].clientConfig.caBundle}")
 
 			g.disableMesh()

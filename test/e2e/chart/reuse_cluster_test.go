@@ -58,6 +58,13 @@ func TestUpgradeReusesValuesOfReleasedChart(t *testing.T) {
 	if !mayCreateDeployments() {
 		t.Error("the upgrade disabled dedicated Gateways")
 	}
+	if strings.Contains(s.helm("get", "manifest", release.Name), "aether.io/aether") {
+		t.Error("the upgrade kept the released chart's default registry")
+	}
+	notes := s.helm("upgrade", release.Name, s.chart, "--reuse-values", "--set=images.proxy.tag=loaded")
+	if !strings.Contains(notes, "WARNING: images.proxy.repository names aether.io") {
+		t.Errorf("the notes do not warn about the registry:\n%s", notes)
+	}
 
 	upgrade = append(upgrade, "--set", monitoring.Values+",dedicatedGateways.enabled=false")
 	const missing = "the cluster has no PodMonitor CRD"

@@ -92,14 +92,30 @@ func checkCharts(t *testing.T, root, address string) {
 		t.Error("the packaged CRD chart renders differently from its source")
 	}
 	const mesh = "--set=mesh.enabled=true,mesh.removal.hook=always"
-	byTag, byDigest := render("aether-9.8.7.tgz", mesh), render("aether-9.8.7.tgz", mesh, "--values", "images/values.yaml")
+	byDefault, byDigest := render("aether-9.8.7.tgz", mesh), render("aether-9.8.7.tgz", mesh, "--values", "images/values.yaml")
 	for _, program := range []string{"aether-controller", "aether-proxy", "aether-agent", "aether-registrar", "aetherctl"} {
 		tag, err := name.NewTag(address + "/" + program + ":" + version)
 		check(t, err)
 		index, err := remote.Head(tag)
 		check(t, err)
-		contains(t, byTag, "aether.io/"+program+":"+version)
+		contains(t, byDefault, address+"/"+program+"@"+index.Digest.String())
 		contains(t, byDigest, address+"/"+program+"@"+index.Digest.String())
+	}
+	repository, digest := address+"/aether-proxy", "sha256:"+strings.Repeat("1", 64)
+	for values, want := range map[string]string{
+		"tag=other":                           repository + ":other",
+		"digest=" + digest:                    repository + "@" + digest,
+		"repository=mirror.test/aether-proxy": "mirror.test/aether-proxy:" + version,
+
+		// With --reuse-values, the defaults are those of the previous chart.
+		"repository=aether.io/aether-proxy":      repository + "@sha256:",
+		"repository=aether.invalid/aether-proxy": repository + "@sha256:",
+
+		// Values files of "make images" select images that were loaded into the nodes.
+		"repository=aether.io/aether-proxy,images.proxy.tag=0.3.0":    "aether.io/aether-proxy:0.3.0",
+		"repository=aether.invalid/aether-proxy,images.proxy.tag=dev": "aether.invalid/aether-proxy:dev",
+	} {
+		contains(t, render("aether-9.8.7.tgz", "--set-string=images.proxy."+values), `image: "`+want)
 	}
 }
 

@@ -67,7 +67,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -444,7 +444,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 973481c4b10823f570d32032430cf2b666da1f17ee3d91fd83f02f2bad1bdde6
+        checksum/proxy-template: 63dfb9135c43e12ae37f121e5da13cb267f6eb6fa09f2367ea402afa362d3231
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -470,7 +470,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -592,7 +592,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:

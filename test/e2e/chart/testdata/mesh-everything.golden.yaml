@@ -318,7 +318,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1261,7 +1261,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 8db2599dfe4aa37955fd6b94c06db4ebbc873f0cea633287724ab4ed878a059d
+        checksum/proxy-template: 56a59e24574985a1d95920e7b7e87d4c5b85a7475388bc2fa3c731979183c9cc
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1294,7 +1294,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -1581,7 +1581,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:

@@ -186,7 +186,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -767,7 +767,7 @@ spec:
       priorityClassName: system-node-critical
       initContainers:
         - name: aether-agent
-          image: "aether.io/aether-agent:0.4.0"
+          image: "aether.invalid/aether-agent:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -993,7 +993,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: d44ba15899174bf434582cfbf601ce3729daeb93e829d59d2a272e1dd59f820e
+        checksum/proxy-template: 7814f0c364eee71d0ef17730154e508e07997b540aa959faeaf97fce63949016
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1019,7 +1019,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -1153,7 +1153,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-registrar
-          image: "aether.io/aether-registrar:0.4.0"
+          image: "aether.invalid/aether-registrar:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --pod-name=$(POD_NAME)
@@ -1268,7 +1268,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1681,7 +1681,7 @@ spec:
         kubernetes.io/os: linux
       containers:
         - name: aetherctl
-          image: "aether.io/aetherctl:0.4.0"
+          image: "aether.invalid/aetherctl:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - mesh
@@ -1691,7 +1691,7 @@ spec:
             - --drain=30s
             - --timeout=60s
             # The other flags apply only if the agent DaemonSet was deleted.
-            - --image=aether.io/aether-agent:0.4.0
+            - --image=aether.invalid/aether-agent:0.4.0
             - --image-pull-policy=IfNotPresent
             - --node-selector=kubernetes.io/os=linux
             - "--cni-bin-dir=/opt/cni/bin"

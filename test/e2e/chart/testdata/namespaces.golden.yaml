@@ -114,7 +114,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -625,7 +625,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: d44ba15899174bf434582cfbf601ce3729daeb93e829d59d2a272e1dd59f820e
+        checksum/proxy-template: 7814f0c364eee71d0ef17730154e508e07997b540aa959faeaf97fce63949016
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -651,7 +651,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.io/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.4.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -778,7 +778,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.io/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.4.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
