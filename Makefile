@@ -1,5 +1,5 @@
 # Aether's build. `make help` lists the targets.
-# build, images and dist must also work on macOS, which has GNU make 3.81 and no GNU coreutils.
+# build, images, dist and install must also work on macOS, which has GNU make 3.81 and no GNU coreutils.
 
 SHELL       := /usr/bin/env bash -euo pipefail
 .DELETE_ON_ERROR:

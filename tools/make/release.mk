@@ -32,7 +32,13 @@ dist: $(EMBEDDED) ## write program archives, packaged charts and checksums to di
 release: $(EMBEDDED) ## write a version's images, charts, archives, SBOMs and checksums to dist/release-VERSION/ (VERSION=1.2.3, REGISTRY, PLATFORMS)
 	@GOTOOLCHAIN=$(RELEASE_GO) $(RELEASE) -registry '$(REGISTRY)' release
 
+# Only the command line sets it.
+TIMEOUT := 10m
+
+.PHONY: install
+install: $(EMBEDDED) ## build, and install or upgrade Aether on the current kubectl context (REGISTRY=host/path unless it is kind; VALUES=file)
+	@$(RELEASE) -registry '$(REGISTRY)' -values '$(VALUES)' -timeout '$(TIMEOUT)' install
+
 .PHONY: kind-test
-kind-test: build ## install Aether on a new kind cluster and send a request (needs Docker, kind, kubectl and Helm)
-	@$(MAKE) images PLATFORMS=linux/$$($(GO) env GOHOSTARCH) REGISTRY=
-	GO='$(GO)' test/e2e/dist/kind.sh '$(DIST)/images'
+kind-test: ## install Aether on a new kind cluster and send a request (needs Docker, kind, kubectl and Helm)
+	test/e2e/dist/kind.sh

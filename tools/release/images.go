@@ -15,9 +15,19 @@ type imagePlan struct {
 	programs []string
 }
 
-// images builds the programs' images for every Linux target, publishes them, and writes the
-// values file.
+// publisher delivers a program's images, and returns the values that select them.
+type publisher func(ctx context.Context, program string, images []oci.Image) (imageValues, error)
+
+// images pushes the images, or writes their archives.
 func (r release) images(ctx context.Context) error {
+	return r.publishImages(ctx, func(ctx context.Context, program string, images []oci.Image) (imageValues, error) {
+		return r.publish(ctx, program, images, func(arch string) string { return "images/linux-" + arch + "/" + program + ".tar" })
+	})
+}
+
+// publishImages builds the programs' images for every Linux target, publishes them, and writes the
+// values file.
+func (r release) publishImages(ctx context.Context, publish publisher) error {
 	if err := r.invalidate(valuesFile); err != nil {
 		return err
 	}
@@ -31,8 +41,7 @@ func (r release) images(ctx context.Context) error {
 	}
 	published := map[string]imageValues{}
 	for _, program := range plan.programs {
-		file := func(arch string) string { return "images/linux-" + arch + "/" + program + ".tar" }
-		if published[program], err = r.publish(ctx, program, images[program], file); err != nil {
+		if published[program], err = publish(ctx, program, images[program]); err != nil {
 			return err
 		}
 	}

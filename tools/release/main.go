@@ -1,8 +1,9 @@
-// Command release builds Aether's release artifacts. Run it as "make images", "make dist" or "make release".
+// Command release builds Aether's release artifacts. Run it as "make images", "make dist", "make release" or "make install".
 //
 //	release [flags] images   write or push container images, and write Helm values that select them
 //	release [flags] dist     write program archives, packaged charts and checksums
 //	release [flags] release  check that the tree is ready, then do both, with SBOMs, in one directory
+//	release [flags] install  build the images, and install or upgrade Aether on the current kubectl context
 package main
 
 import (
@@ -15,9 +16,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"aether.io/aether/internal/packaging/archive"
 	"aether.io/aether/internal/packaging/compile"
+	"aether.io/aether/tools/release/install"
 )
 
 const allPlatforms = "linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64"
@@ -54,6 +57,9 @@ func run(ctx context.Context, args []string, progress io.Writer) error {
 	flags.StringVar(&r.ldflags, "ldflags", "", "flags for the Go linker")
 	flags.StringVar(&r.registry, "registry", "", "push images to HOST[:PORT][/PATH] instead of writing archives")
 	platforms := flags.String("platforms", "", "subset of "+allPlatforms+" (default: all)")
+	var config install.Config
+	flags.StringVar(&config.Values, "values", "", "install: file of Helm values")
+	flags.DurationVar(&config.Timeout, "timeout", 10*time.Minute, "install: limit of each wait for the cluster")
 	err := flags.Parse(args)
 	if err != nil {
 		return err
@@ -71,8 +77,10 @@ func run(ctx context.Context, args []string, progress io.Writer) error {
 		return r.dist(ctx)
 	case "release":
 		return r.complete(ctx)
+	case "install":
+		return r.install(ctx, config, *platforms)
 	default:
-		return errors.New("want images, dist or release")
+		return errors.New("want images, dist, release or install")
 	}
 }
 

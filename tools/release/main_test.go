@@ -12,7 +12,7 @@ func TestInvalidSettingsAreRejected(t *testing.T) {
 		"version that is no tag": {"-version v1.0.0+1 images", `VERSION "v1.0.0+1"`},
 		"version with a path":    {"-version ../v1 dist", `VERSION "../v1"`},
 		"version too long":       {"-version " + strings.Repeat("1", 49) + " dist", "at most 48"},
-		"unknown command":        {"image", "want images, dist or release"},
+		"unknown command":        {"image", "want images, dist, release or install"},
 	} {
 		t.Run(name, func(t *testing.T) { wantError(t, newTree(t).run(strings.Fields(tc.args)...), tc.want) })
 	}

@@ -48,12 +48,7 @@ func (i Image) Write(file string) error {
 	if err != nil {
 		return err
 	}
-	contents, err := i.rootFS()
-	if err != nil {
-		return err
-	}
-	// Archives are imported locally, so compression would only cost time.
-	img, err := i.withLayer(static.NewLayer(contents, types.OCIUncompressedLayer))
+	img, err := i.uncompressed()
 	if err != nil {
 		return err
 	}
@@ -62,6 +57,24 @@ func (i Image) Write(file string) error {
 		return fmt.Errorf("write image %s: %w", i.Name, err)
 	}
 	return nil
+}
+
+// ID returns the image ID, which depends on all fields but Name.
+func (i Image) ID() (v1.Hash, error) {
+	img, err := i.uncompressed()
+	if err != nil {
+		return v1.Hash{}, err
+	}
+	return img.ConfigName()
+}
+
+// uncompressed returns the image for local use, where compression would only cost time.
+func (i Image) uncompressed() (v1.Image, error) {
+	contents, err := i.rootFS()
+	if err != nil {
+		return nil, err
+	}
+	return i.withLayer(static.NewLayer(contents, types.OCIUncompressedLayer))
 }
 
 // Index returns a multi-architecture index of images, with compressed layers, for a registry. Each

@@ -1,11 +1,9 @@
 #!/usr/bin/env bash
-# Installs Aether on a new kind cluster as the install guide does, with the official Envoy image, and sends
-# a request through the example's Gateway. `make kind-test` builds the images and bin/, and runs it.
+# Installs Aether on a new kind cluster as the quick start does, with the official Envoy image, and sends
+# a request through the example's Gateway. `make kind-test` runs it.
 # It uses a kubeconfig of its own, and always deletes the cluster.
 set -euo pipefail
 
-images=${1:?usage: kind.sh DIRECTORY (the output of make images)}
-go=${GO:-go}
 port=${KIND_PORT:-18090} # on 127.0.0.1
 cluster=aether-test-$$
 
@@ -23,7 +21,7 @@ finish() {
 	local status=$?
 	set +e
 	if [ "$status" -ne 0 ] && [ -s "$KUBECONFIG" ]; then
-		bin/aetherctl check
+		[ ! -x bin/aetherctl ] || bin/aetherctl check
 		kubectl get pods,services,gateways,events --all-namespaces
 		kubectl --namespace aether-system logs --selector app.kubernetes.io/name=aether --all-containers --prefix --tail=100
 	fi
@@ -41,20 +39,7 @@ nodes:
 - role: control-plane
   extraPortMappings: [{containerPort: 30080, hostPort: $port, listenAddress: 127.0.0.1}]
 END
-for image in "$images/linux-$("$go" env GOHOSTARCH)"/*.tar; do
-	kind load image-archive --name "$cluster" "$image"
-done
-
-"$go" mod download sigs.k8s.io/gateway-api
-crds=$("$go" list -m -f '{{.Dir}}' sigs.k8s.io/gateway-api)/config/crd/standard
-for resource in gatewayclasses gateways listenersets httproutes grpcroutes tlsroutes tcproutes udproutes referencegrants backendtlspolicies; do
-	kubectl apply --server-side -f "$crds/gateway.networking.k8s.io_$resource.yaml"
-done
-
-bin/aetherctl check --pre
-helm install aether-crds charts/crds --namespace aether-system --create-namespace
-helm install aether charts/aether --namespace aether-system --wait --timeout 10m --values "$images/values.yaml"
-bin/aetherctl check
+make install REGISTRY=
 
 kubectl apply -f - <<END
 apiVersion: config.aether.io/v1
