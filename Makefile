@@ -257,6 +257,10 @@ spire-test: ## install SPIRE, test Aether with it, and uninstall it (after clust
 	@$(MAKE) cluster-programs SPIRE=1
 	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/spire
 
+.PHONY: install-test
+install-test: cluster-programs envoy cluster-down ## test make install with a registry, and the dashboard and alerts with Prometheus (removes a running test cluster)
+	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/install
+
 .PHONY: cert-manager-test
 cert-manager-test: build cluster-programs envoy cluster-down ## test a CA and Ingress certificates from cert-manager (removes a running test cluster)
 	$(CLUSTER_TEST) $(TESTFLAGS) ./test/e2e/certmanager

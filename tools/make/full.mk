@@ -14,7 +14,7 @@ e2e-full-programs: e2e-programs earlier-releases
 # load away from chaos. The conformance suite has one output directory, so its runs share a lane.
 .PHONY: long-lanes
 long-lanes:
-	@$(STAGES) 'long-installed-test cert-manager-test multi-cluster-test long-test' \
+	@$(STAGES) 'long-installed-test install-test cert-manager-test multi-cluster-test long-test' \
 	  '$(addprefix isolated-,chaos-faults long-pods-stage production-test on-demand-test)'
 
 isolated-%:

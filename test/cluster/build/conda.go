@@ -19,6 +19,8 @@ const (
 	condaKubernetes   condaPackages = "kubernetes-server=" + condaKubernetesVersion + " kubernetes-client=" + condaKubernetesVersion
 	condaOldestServer condaPackages = "kubernetes-server=" + condaOldestVersion
 	condaHelm         condaPackages = "kubernetes-helm=4.2.0"
+	condaOldestHelm   condaPackages = "kubernetes-helm=3.14.4"
+	condaPrometheus   condaPackages = "prometheus=2.34.0"
 	condaCoreDNS      condaPackages = "coredns=1.8.4"
 )
 
@@ -59,4 +61,16 @@ func (p condaPackages) install(ctx context.Context, cache string, out io.Writer)
 		}
 		return nil
 	})
+}
+
+// program installs the packages, and returns the path of a binary.
+func (p condaPackages) program(ctx context.Context, name string, out io.Writer) (string, error) {
+	cache, err := Cache()
+	if err != nil {
+		return "", err
+	}
+	if err := p.install(ctx, cache, out); err != nil {
+		return "", err
+	}
+	return p.find(cache, name)
 }

@@ -14,23 +14,6 @@ import (
 	"aether.io/aether/test/framework/monitoring"
 )
 
-// operatorCRDs stands in for the CRDs of the Prometheus Operator, without their schemas.
-func operatorCRDs() (text string) {
-	for plural, kind := range map[string]string{"podmonitors": "PodMonitor", "prometheusrules": "PrometheusRule"} {
-		text += `
----
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: ` + plural + `.monitoring.coreos.com}
-spec:
-  group: monitoring.coreos.com
-  scope: Namespaced
-  names: {plural: ` + plural + `, kind: ` + kind + `}
-  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]`
-	}
-	return text
-}
-
 // releasedChart returns the path of a release's chart.
 func (s seedRig) releasedChart(of build.Release) string {
 	s.Helper()
@@ -71,7 +54,7 @@ func TestUpgradeReusesValuesOfReleasedChart(t *testing.T) {
 	if out, err := helm(t, append(upgrade, "--namespace", release.Namespace)...); err == nil || !strings.Contains(out, missing) {
 		t.Errorf("%v, %s\nwant %s", err, out, missing)
 	}
-	s.kubectl(operatorCRDs(), "create", "-f", "-")
+	s.kubectl(monitoring.OperatorCRDs(), "create", "-f", "-")
 	s.kubectl("", "wait", "--for=condition=Established", "--timeout=60s", "customresourcedefinition", "--all")
 	s.helm(upgrade...)
 	if mayCreateDeployments() {

@@ -4,7 +4,6 @@ package upgrade_test
 
 import (
 	"context"
-	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,7 +13,6 @@ import (
 
 	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/build"
-	"aether.io/aether/test/cluster/image"
 	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
@@ -90,7 +88,7 @@ func newCluster(t *testing.T, from build.Release, config cluster.Config) testClu
 	})
 	must.NoError(t, cluster.Up(t.Context(), config))
 	// Installing a release does not replace an image that the node already has.
-	must.NoError(t, c.ImportImage(t.Context(), strictEnvoyImage(t, current.Envoy)))
+	must.NoError(t, c.ImportImage(t.Context(), fixture.StrictEnvoyImage(t, release.EnvoyImage, current.Envoy)))
 	return testCluster{t: t, released: released, current: current}
 }
 
@@ -102,16 +100,6 @@ func phases(t *testing.T) func(name string) {
 		t.Logf("%s phase %q took %.1f s", time.Now().UTC().Format(time.TimeOnly), name, time.Since(began).Seconds())
 		began = time.Now()
 	}
-}
-
-// strictEnvoyImage returns an image that runs fixture.StrictEnvoy under the official image's name.
-func strictEnvoyImage(t *testing.T, envoy string) image.Image {
-	t.Helper()
-	files := map[string]string{"/bin/sh": "/bin/sh", "/opt/envoy": envoy, "/usr/local/bin/envoy": fixture.StrictEnvoy(t, "/opt/envoy")}
-	for _, program := range []string{"/bin/sh", envoy} {
-		maps.Copy(files, must.Get(image.Libraries(program))(t))
-	}
-	return image.Image{Name: release.EnvoyImage, Files: files}
 }
 
 func (c testCluster) install(r release.Release) {
