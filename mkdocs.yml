@@ -156,6 +156,7 @@ nav:
           - reference/gateway-api-versions.md
           - reference/tested-platforms.md
           - reference/packaging.md
+          - reference/make-install.md
           - reference/proxies.md
           - reference/multiple-releases.md
           - reference/endpoints.md

@@ -195,7 +195,7 @@ func (r *rig) shell(script string) {
 
 func (r *rig) installGuideCRDStep() string {
 	r.Helper()
-	for i, block := range strings.Split(string(must.Get(os.ReadFile("../../../docs/quickstart/kubernetes.md"))(r)), "```") {
+	for i, block := range strings.Split(string(must.Get(os.ReadFile("../../../docs/operations/install.md"))(r)), "```") {
 		if _, script, _ := strings.Cut(block, "\n"); i%2 == 1 && strings.Contains(script, "referencegrants") {
 			return script
 		}
