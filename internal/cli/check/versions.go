@@ -62,7 +62,7 @@ func checkGatewayAPI(f *facts, v *verdict) {
 	if !v.known(f.crds.err) {
 		return
 	}
-	fix := "install the CRDs of Gateway API " + gatewayapi.SupportedRange() + " (docs/quickstart/kubernetes.md)"
+	fix := "install the CRDs of Gateway API " + gatewayapi.SupportedRange() + " (docs/operations/install.md)"
 	releases := map[string]bool{}
 	var absent []string
 	for _, d := range kindsOf(gatewayv1.GroupName) {
