@@ -3,12 +3,16 @@ package capture
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
+	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
 	"github.com/google/nftables/xt"
 	"golang.org/x/sys/unix"
+
+	"aether.io/aether/internal/mesh/netns"
 )
 
 // A key of the map is a prefix length, which is always the maximum, the set's ID and the element. The map is a
@@ -62,7 +66,24 @@ func newSharedMap() (*sharedMap, error) {
 		}
 		m.programs[id] = program
 	}
+	if err := netns.WithScratch(m.loadMatch); err != nil {
+		return nil, errors.Join(fmt.Errorf("load the kernel modules nft_compat and xt_bpf: %w", err), m.close())
+	}
 	return m, nil
+}
+
+// loadMatch makes the kernel load xt_bpf, by using the match in an ip table. A rule in an inet table cannot do that:
+// the kernel requests the module by an alias with the family's prefix, as in ipt_bpf, and inet has no prefix.
+func (m *sharedMap) loadMatch(scratch netns.Namespace) error {
+	c, err := dial(scratch)
+	if err != nil {
+		return err
+	}
+	t := c.nft.AddTable(&nftables.Table{Family: nftables.TableFamilyIPv4, Name: "aether"})
+	ch := c.nft.AddChain(&nftables.Chain{Table: t, Name: "load"})
+	c.nft.AddRule(&nftables.Rule{Table: t, Chain: ch, Exprs: m.match(setPods4)})
+	err = c.withDeadline((*conn).commit)
+	return errors.Join(err, c.close())
 }
 
 func (m *sharedMap) set(e element, present bool) error {
@@ -89,10 +110,14 @@ func (s *Shared) match(id setID) []expr.Any {
 	if s == nil {
 		return nil
 	}
+	return s.kernel.match(id)
+}
+
+func (m *sharedMap) match(id setID) []expr.Any {
 	const infoSize, modeFD = 528, 2 // the size of struct xt_bpf_info_v1, and its mode for a file descriptor
 	info := make(xt.Unknown, infoSize)
 	binary.NativeEndian.PutUint16(info, modeFD)
-	binary.NativeEndian.PutUint32(info[4:], uint32(s.kernel.programs[id].FD()))
+	binary.NativeEndian.PutUint32(info[4:], uint32(m.programs[id].FD()))
 	return []expr.Any{&expr.Match{Name: "bpf", Rev: 1, Info: &info}}
 }
 
