@@ -23,6 +23,7 @@ func (*conn) releaseFlows() (bool, error)          { return false, errors.ErrUns
 func (*conn) delete() error                        { return errors.ErrUnsupported }
 func (*conn) close() error                         { return nil }
 func (*conn) reservePorts() error                  { return errors.ErrUnsupported }
+func (*conn) avoidEarlyDemux() error               { return errors.ErrUnsupported }
 func (*conn) writeGuard([]netip.Addr, func([]netip.Addr) []netip.Addr) error {
 	return errors.ErrUnsupported
 }

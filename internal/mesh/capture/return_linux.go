@@ -20,14 +20,9 @@ import (
 const returnMark = mesh.SocketMark + 1
 
 // returnTable is separate because the agent of 0.2.0 recreates a table that has an unknown chain. It also
-// records that the routes and the sysctl need to be restored, so it is created first and deleted last.
+// records that the routes and the sysctls need to be restored, so it is created first and deleted last.
 func returnTable() *nftables.Table {
 	return &nftables.Table{Family: nftables.TableFamilyINet, Name: "aether_return"}
-}
-
-// reuseMarker is an empty chain that exists if the pod had the default of tcp_tw_reuse before.
-func reuseMarker() *nftables.Chain {
-	return &nftables.Chain{Table: returnTable(), Name: "tcp_tw_reuse_was_2"}
 }
 
 const directionOriginal, directionReply = 0, 1
@@ -80,23 +75,7 @@ func (c *conn) addReturnRoutes(ipv6 bool) error {
 
 // prepare enables port reuse and tracks the open connections. It runs once, and a failure does not stop the pod.
 func (c *conn) prepare() error {
-	return errors.Join(c.enablePortReuse(), c.trackAccepted())
-}
-
-// enablePortReuse lets new connections use the ports of those in TIME_WAIT. Linux does that by default only
-// for loopback addresses. All of a pod's connections to a peer share one destination port, and Envoy's
-// connections to the application are as local as those over loopback.
-func (c *conn) enablePortReuse() error {
-	value, err := readSysctl(c.namespace, portReuse)
-	if err != nil || value != reuseLoopback {
-		return err
-	}
-	if err := writeSysctl(c.namespace, portReuse, reuseAll); err != nil {
-		return err
-	}
-	c.nft.AddChain(reuseMarker())
-	c.pending = true
-	return c.commit()
+	return errors.Join(c.override(portReuseOverride()), c.trackAccepted())
 }
 
 // deleteReturnPath changes nothing in a namespace without the table.
@@ -105,16 +84,18 @@ func (c *conn) deleteReturnPath() error {
 	if err != nil || len(found) == 0 {
 		return err
 	}
-	if slices.ContainsFunc(found, func(ch *nftables.Chain) bool { return ch.Name == reuseMarker().Name }) {
-		value, err := readSysctl(c.namespace, portReuse)
-		if err == nil && value == reuseAll {
-			err = writeSysctl(c.namespace, portReuse, reuseLoopback)
+	marked := func(marker *nftables.Chain) bool {
+		return slices.ContainsFunc(found, func(ch *nftables.Chain) bool { return ch.Name == marker.Name })
+	}
+	for _, o := range []override{portReuseOverride(), earlyDemuxOverride()} {
+		if !marked(o.marker()) {
+			continue
 		}
-		if err != nil {
-			return fmt.Errorf("restore %s: %w", portReuse, err)
+		if err := c.restore(o); err != nil {
+			return fmt.Errorf("restore %s: %w", o.path, err)
 		}
 	}
-	if slices.ContainsFunc(found, func(ch *nftables.Chain) bool { return ch.Name == reservedMarker().Name }) {
+	if marked(reservedMarker()) {
 		if err := c.releasePorts(); err != nil {
 			return fmt.Errorf("restore %s: %w", reservedPorts, err)
 		}

@@ -11,13 +11,6 @@ import (
 	"aether.io/aether/internal/mesh/netns"
 )
 
-// The sysctl tcp_tw_reuse, as a path in the proc file system, and two of its values.
-const (
-	portReuse     = "sys/net/ipv4/tcp_tw_reuse"
-	reuseAll      = "1"
-	reuseLoopback = "2" // the default
-)
-
 func readSysctl(pod netns.Namespace, path string) (value string, err error) {
 	err = pod.Do(func() error {
 		text, err := os.ReadFile("/proc/" + path)

@@ -25,8 +25,8 @@ type Table struct {
 	conn      *conn    // nil before the first use, after Close and after an error
 	applied   *content // the kernel's state; nil if unknown
 	// confirmed means that applied was read back, and that the connection has not read since.
-	confirmed             bool
-	warning, portsWarning error
+	confirmed              bool
+	warning, sysctlWarning error
 }
 
 // state is the result of reading a table from the kernel.
@@ -120,13 +120,15 @@ func (t *Table) writeReturnPath(c *conn, ipv6 bool) error {
 
 // maintain restores the settings of the pod that are not in nftables.
 func (t *Table) maintain(c *conn, ipv6 bool) error {
-	t.portsWarning = c.reservePorts()
+	portsErr := c.reservePorts()
+	demuxErr := c.avoidEarlyDemux()
+	t.sysctlWarning = errors.Join(portsErr, demuxErr)
 	return c.addReturnRoutes(ipv6)
 }
 
 // Warning returns why a sysctl was not set, or why the connections from before the table are not
 // protected from Envoy's. The pod works without either.
-func (t *Table) Warning() error { return errors.Join(t.warning, t.portsWarning) }
+func (t *Table) Warning() error { return errors.Join(t.warning, t.sysctlWarning) }
 
 func (t *Table) undisturbed() (yes bool) {
 	return t.use("check", func(c *conn) (err error) {
