@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/version"
 
 	"aether.io/aether/internal/cli/slice"
 )
@@ -29,6 +30,10 @@ func platforms() []platform {
 	label := func(key string) func(corev1.Node) bool {
 		return func(n corev1.Node) bool { return n.Labels[key] != "" }
 	}
+	oldCOS := func(n corev1.Node) bool {
+		kernel, err := version.ParseGeneric(n.Status.NodeInfo.KernelVersion)
+		return image("Container-Optimized OS")(n) && (err != nil || kernel.LessThan(version.MajorMinor(6, 1)))
+	}
 	const (
 		directories = "keeps CNI files outside the default directories"
 		volatile    = "keeps /etc/cni in memory, so managed pods can start outside the mesh after a reboot"
@@ -40,8 +45,8 @@ func platforms() []platform {
 			"--set mesh.cni.binDir=/home/kubernetes/bin, and create a ResourceQuota for the priority class system-node-critical in the release namespace",
 		},
 		{
-			"Container-Optimized OS", image("Container-Optimized OS"), Warning, "may lack nftables; the agent is then not Ready",
-			"try one node first, or use the node image UBUNTU_CONTAINERD",
+			"Container-Optimized OS", oldCOS, Warning, "may lack nftables before Linux 6.1; the agent is then not Ready",
+			"upgrade the nodes to COS 109 or later, or use the node image UBUNTU_CONTAINERD",
 		},
 		{name: "EKS", runs: kubelet("-eks-"), result: OK},
 		{"Bottlerocket", image("Bottlerocket"), Warning, volatile, drain},

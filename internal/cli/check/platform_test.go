@@ -47,16 +47,19 @@ func TestNodes(t *testing.T) {
 func TestPlatforms(t *testing.T) {
 	for node, want := range map[string]string{
 		`{}`: "ok … no known platform",
-		`status: {nodeInfo: {kubeletVersion: v1.33.5-gke.1, osImage: Container-Optimized OS from Google}}`: "warning … mesh.cni.binDir=/home/kubernetes/bin … may lack nftables",
-		`status: {nodeInfo: {kubeletVersion: v1.33.5-eks-113cf36}}`:                                        "ok … EKS",
-		`status: {nodeInfo: {osImage: Bottlerocket OS 1.50.0 (aws-k8s-1.33)}}`:                             "warning … Bottlerocket … reboot",
-		`status: {nodeInfo: {kubeletVersion: v1.34.1+k3s1}}`:                                               "warning … mesh.cni.confDir=/var/lib/rancher/k3s/",
-		`status: {nodeInfo: {kubeletVersion: v1.34.1+rke2r1}}`:                                             "ok … RKE2",
-		`status: {nodeInfo: {osImage: Talos (v1.11.0)}}`:                                                   "warning … Talos",
-		`metadata: {labels: {kubernetes.azure.com/cluster: group}}`:                                        "ok … AKS",
-		`metadata: {labels: {microk8s.io/cluster: "true"}}`:                                                "warning … mesh.cni.binDir=/var/snap/microk8s/",
-		`metadata: {labels: {node.openshift.io/os_id: rhcos}}`:                                             "failed … OpenShift",
-		`spec: {providerID: "kind://docker/kind/node"}`:                                                    "ok … kind:",
+		`status: {nodeInfo: {kubeletVersion: v1.33.5-gke.1}}`:                                       "warning … mesh.cni.binDir=/home/kubernetes/bin",
+		`status: {nodeInfo: {kernelVersion: 5.15.1+, osImage: Container-Optimized OS from Google}}`: "warning … may lack nftables",
+		`status: {nodeInfo: {kernelVersion: unknown, osImage: Container-Optimized OS from Google}}`: "warning … may lack nftables",
+		`status: {nodeInfo: {kernelVersion: 6.1.58+, osImage: Container-Optimized OS from Google}}`: "ok",
+		`status: {nodeInfo: {kubeletVersion: v1.33.5-eks-113cf36}}`:                                 "ok … EKS",
+		`status: {nodeInfo: {osImage: Bottlerocket OS 1.50.0 (aws-k8s-1.33)}}`:                      "warning … Bottlerocket … reboot",
+		`status: {nodeInfo: {kubeletVersion: v1.34.1+k3s1}}`:                                        "warning … mesh.cni.confDir=/var/lib/rancher/k3s/",
+		`status: {nodeInfo: {kubeletVersion: v1.34.1+rke2r1}}`:                                      "ok … RKE2",
+		`status: {nodeInfo: {osImage: Talos (v1.11.0)}}`:                                            "warning … Talos",
+		`metadata: {labels: {kubernetes.azure.com/cluster: group}}`:                                 "ok … AKS",
+		`metadata: {labels: {microk8s.io/cluster: "true"}}`:                                         "warning … mesh.cni.binDir=/var/snap/microk8s/",
+		`metadata: {labels: {node.openshift.io/os_id: rhcos}}`:                                      "failed … OpenShift",
+		`spec: {providerID: "kind://docker/kind/node"}`:                                             "ok … kind:",
 	} {
 		expectOne(t, node, withNode(t, node), checkPlatform, want)
 	}
