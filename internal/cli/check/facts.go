@@ -143,17 +143,22 @@ func (p *pod) String() string { return "Pod " + p.Namespace + "/" + p.Name }
 
 func (p *pod) connected() bool { return p.seen != nil && p.seen.Connected }
 
-// failedChecks returns the pod's own failed checks: as it answered, or else as it reported them to the
-// controller. Telemetry is left to "aetherctl status".
-func (p *pod) failedChecks() []fleet.Check {
-	var all []fleet.Check
+// checks returns the pod's own checks: as it answered, or else as it reported them to the controller.
+func (p *pod) checks() []fleet.Check {
 	switch {
 	case p.health.value != nil:
-		all = p.health.value.Checks
+		return p.health.value.Checks
 	case p.connected():
-		all = p.seen.Status.Checks
+		return p.seen.Status.Checks
 	}
-	return slice.Filter(all, func(c fleet.Check) bool { return c.State == fleet.CheckFailed && c.Name != fleet.CheckTelemetry })
+	return nil
+}
+
+// failedChecks returns the failed checks that affect the pod's state. Telemetry is left to "aetherctl status".
+func (p *pod) failedChecks() []fleet.Check {
+	return slice.Filter(p.checks(), func(c fleet.Check) bool {
+		return c.State == fleet.CheckFailed && c.Name != fleet.CheckTelemetry && c.Name != fleet.CheckCaptureSets
+	})
 }
 
 // reports returns the first error of the pod that contains one of the texts, or "".

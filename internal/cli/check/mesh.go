@@ -7,6 +7,7 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -104,7 +105,21 @@ func checkAgents(f *facts, v *verdict) {
 			v.fail("has pods of managed namespaces, but its agent is not Ready: %s", why).about("Node "+node).fix("%s", forPod(fix, p.Name)).causedBy(causes...)
 		}
 	}
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		checkCaptureSets(byNode[node], v)
+	}
 	v.ok("%s with managed pods, each with a Ready agent", printer.Plural(len(nodes), "node"))
+}
+
+// checkCaptureSets warns about a Ready agent whose pods do not share their capture sets.
+func checkCaptureSets(agent *pod, v *verdict) {
+	for _, c := range agent.checks() {
+		if agent.ready && c.Name == fleet.CheckCaptureSets && c.State == fleet.CheckFailed {
+			v.warn("each pod has its own copy of the capture sets, which needs more memory and CPU in a large mesh: %s", c.Reason).
+				about("Node "+agent.Spec.NodeName).
+				fix("provide the kernel modules nft_compat and xt_bpf, and restart the node's agent (%s)", platformPage)
+		}
+	}
 }
 
 // checkAgentSet reports a DaemonSet that is missing, selects no node or cannot create its pods.

@@ -52,3 +52,20 @@ func TestAnUnsupportedNodeHasItsOwnFix(t *testing.T) {
 	f.agentSets.value, f.managedPods.value = []appsv1.DaemonSet{{}}, []managedPod{{name: "shop/web", node: "node-1"}}
 	expectOne(t, "no nftables", f, checkAgents, "failed … NodeUnsupported … no nftables … mesh-node.md … aether.io/agent=disabled")
 }
+
+func TestUnsharedCaptureSetsAreOnlyAWarning(t *testing.T) {
+	for state, want := range map[string]string{
+		fleet.CheckOK:     "ok",
+		fleet.CheckFailed: "warning … own copy of the capture sets … no such module … xt_bpf",
+	} {
+		agent := &pod{running: true, ready: true, seen: &fleet.Proxy{Connected: true}}
+		agent.Labels = map[string]string{componentLabel: agentRole}
+		agent.seen.Status.Checks = []fleet.Check{{Name: fleet.CheckCaptureSets, State: state, Reason: "no such module"}}
+		f := &facts{clients: factOf([]*pod{agent}, nil)}
+		f.agentSets.value = []appsv1.DaemonSet{{}}
+		expectOne(t, state, f, checkAgents, want)
+		if !agent.works() {
+			t.Errorf("%s: the agent counts as unhealthy", state)
+		}
+	}
+}

@@ -34,7 +34,7 @@ const checkInterval = 250 * time.Millisecond
 // finding is the result of one check.
 type finding struct {
 	check  string
-	reason string // the reason that the agent reports if err is not nil
+	reason string // the reason that the agent reports if err is not nil; empty if its state does not change
 	err    error
 }
 
@@ -120,6 +120,7 @@ func (a *agent) findings() []finding {
 		{"registryStream", RegistrarDisconnected, a.registry.failure()},
 		{"resources", ResourcesRejected, rejected},
 		{"meshConfig", InvalidMeshConfig, a.meshFile.Values().Err()},
+		{fleet.CheckCaptureSets, "", a.kernel.sharedErr},
 	}
 	if a.spire != nil { // first, because it causes other findings
 		findings = slices.Insert(findings, 0, finding{fleet.CheckSPIRE, SPIREUnavailable, a.spire.Err()})
@@ -144,7 +145,7 @@ func (s *stream) failure() error {
 func combine(s health.State, findings []finding) health.State {
 	for _, f := range findings {
 		switch {
-		case f.err == nil:
+		case f.err == nil, f.reason == "":
 		case f.reason == NodeUnsupported, (f.reason == PluginNotInstalled || f.reason == AwaitingHandover) && s.State != health.NotReady:
 			s.State, s.Reason = health.NotReady, f.reason
 		case (f.reason == RegistrarDisconnected || f.reason == SPIREUnavailable) && s.Reason == health.AwaitingSnapshot:

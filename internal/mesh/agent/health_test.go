@@ -24,3 +24,9 @@ func TestFindingsLowerTheState(t *testing.T) {
 		}
 	}
 }
+
+func TestAFindingWithoutAReasonKeepsTheState(t *testing.T) {
+	if s := combine(health.State{State: health.Ready}, []finding{{err: errors.New("failed")}}); s.State != health.Ready {
+		t.Errorf("got %s, want %s", s.State, health.Ready)
+	}
+}

@@ -27,6 +27,7 @@ const (
 type kernel struct {
 	podnet.Node
 	hostErr            error
+	sharedErr          error // why each pod has its own capture sets
 	rulesErr, guardErr atomic.Pointer[error]
 }
 
@@ -52,10 +53,12 @@ func (a *agent) setupKernel() error {
 		}
 		sharedErr = errors.Join(sharedErr, shared.Close())
 	}
+	k.sharedErr = sharedErr
 	if err := k.try(); err != nil {
 		c.Log.Error("this node cannot run the mesh", logkey.Error, err)
 	} else {
-		c.Log.Warn("each pod gets its own copy of the capture sets, which needs more memory and CPU in a large mesh; the kernel may lack xt_bpf", logkey.Reason, sharedErr)
+		c.Log.Warn("each pod gets its own copy of the capture sets, which needs more memory and CPU in a large mesh",
+			logkey.Reason, sharedErr)
 	}
 	return nil
 }

@@ -74,6 +74,10 @@ const (
 // omits the check until it has a result.
 const CheckTelemetry = "telemetry"
 
+// CheckCaptureSets names the Check that reports whether the pods of an agent's node share their capture sets. Its
+// failure does not change the agent's state.
+const CheckCaptureSets = "captureSets"
+
 // CheckSPIRE names the Check that reports whether an agent or a proxy gets certificates from SPIRE.
 const CheckSPIRE = "spire"
 
