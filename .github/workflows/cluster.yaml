@@ -27,10 +27,13 @@ jobs:
       image: buildpack-deps:bookworm # has git, make and a C compiler
       # Nodes create namespaces and cgroups, and leave orphans to reap. They mount overlays whose upper
       # directories can be in /tmp, so /tmp must not be on the container's own overlay.
-      options: --privileged --cgroupns=host --init --volume /tmp --sysctl net.ipv6.conf.all.disable_ipv6=0
+      # The production profile loads a module of the runner's kernel.
+      options: >-
+        --privileged --cgroupns=host --init --volume /tmp --volume /lib/modules:/lib/modules:ro
+        --sysctl net.ipv6.conf.all.disable_ipv6=0
     steps:
       - name: Install Debian packages
-        run: apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends python3-pip iproute2 nftables zstd
+        run: apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends python3-pip iproute2 kmod nftables zstd
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the upgrade tests build earlier releases

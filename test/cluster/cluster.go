@@ -140,6 +140,7 @@ func Up(ctx context.Context, config Config) error {
 	}{
 		{"check the profile", u.recordProfile},
 		{"install Debian packages", u.install},
+		{"load kernel modules", u.loadModules},
 		{"build programs", u.build},
 		{"create the network", u.network},
 		{"start machines", u.machines},

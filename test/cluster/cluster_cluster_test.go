@@ -139,6 +139,7 @@ func (r *rig) footprint(t *testing.T) string {
 		"ls /etc/cni /opt /var/lib/kubelet /run/containerd /var/log/pods 2>&1",
 		"grep -l /aether-node- /proc/[0-9]*/cgroup",
 		"ps -eo args= | grep -F " + r.config.Dir + "/ | grep -v grep",
+		"modprobe nf_conntrack 2>/dev/null", // its sysctl would otherwise appear with the first cluster
 		"sysctl net.ipv4.ip_forward vm.overcommit_memory kernel.panic kernel.panic_on_oops net.netfilter.nf_conntrack_max",
 	} {
 		text, _ := exec.CommandContext(t.Context(), "sh", "-c", command).CombinedOutput()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"slices"
 
 	"aether.io/aether/internal/process/atomicfile"
@@ -56,6 +57,19 @@ func (u *up) recordProfile(context.Context) error {
 		err = fmt.Errorf("the cluster has PROFILE=%s: use that value, or run `make cluster-down` first", current)
 	}
 	return err
+}
+
+// loadModules loads br_netfilter for the production profile, because the kernel does not load it on demand. Without
+// it, packets between the pods of a bridge bypass kube-proxy and NetworkPolicies.
+func (u *up) loadModules(ctx context.Context) error {
+	_, err := os.Stat("/proc/sys/net/bridge")
+	if loaded := err == nil; loaded || u.Config.Profile != Production {
+		return nil
+	}
+	if _, err := output(exec.CommandContext(ctx, "modprobe", "br_netfilter")); err != nil {
+		return fmt.Errorf("the %s profile needs the module br_netfilter on the host: %w", Production, err)
+	}
+	return nil
 }
 
 // attach returns the function that connects a starting node to the network.

@@ -62,6 +62,11 @@ func enterGroup(group string) error {
 		return err
 	}
 	for _, h := range all {
+		if h.kind == "cgroup2" { // systemd enables only the controllers that its own units use
+			if err := enableControllers(h.path); err != nil {
+				return err
+			}
+		}
 		dir := h.path + group
 		if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
@@ -78,6 +83,45 @@ func enterGroup(group string) error {
 		}
 		if err := os.WriteFile(filepath.Join(dir, "cgroup.procs"), []byte("0"), 0o644); err != nil {
 			return fmt.Errorf("enter control group %s: %w", dir, err)
+		}
+	}
+	return nil
+}
+
+// delegateGroups passes the v2 controllers from the root of the machine's cgroup namespace to its children. The kernel
+// allows that only in a cgroup without processes, so this process first moves into a child.
+func delegateGroups() error {
+	all, err := hierarchies()
+	if err != nil {
+		return err
+	}
+	for _, h := range all {
+		if h.kind != "cgroup2" {
+			continue
+		}
+		child := filepath.Join(h.path, "programs")
+		if err := os.MkdirAll(child, 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(child, "cgroup.procs"), []byte("0"), 0o644); err != nil {
+			return fmt.Errorf("enter control group %s: %w", child, err)
+		}
+		if err := enableControllers(h.path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// enableControllers passes all controllers of a v2 cgroup to its children.
+func enableControllers(dir string) error {
+	available, err := os.ReadFile(filepath.Join(dir, "cgroup.controllers"))
+	if err != nil {
+		return err
+	}
+	for name := range strings.FieldsSeq(string(available)) {
+		if err := os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+name), 0o644); err != nil {
+			return fmt.Errorf("enable the %s controller (in a container, use --cgroupns=host): %w", name, err)
 		}
 	}
 	return nil

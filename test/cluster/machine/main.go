@@ -113,6 +113,9 @@ func superviseAll(m Machine) error {
 	if err := mountGroups(); err != nil {
 		return err
 	}
+	if err := delegateGroups(); err != nil {
+		return err
+	}
 	spec, err := m.Spec()
 	if err != nil {
 		return err
