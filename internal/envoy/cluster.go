@@ -123,6 +123,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 			MaxRequests:        wrapperspb.UInt32(maxUpstreamRequests),
 			MaxRetries:         wrapperspb.UInt32(maxUpstreamRequests),
 		}}},
+		UpstreamBindConfig:        c.Pool.socketOptions(c.Protocol),
 		UpstreamConnectionOptions: &clusterv3.UpstreamConnectionOptions{TcpKeepalive: c.Pool.Keepalive.Encode()},
 	}
 	err := c.configureProtocol(m)
@@ -163,12 +164,11 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 func (c Cluster) configureProtocol(m *clusterv3.Cluster) error {
 	if c.Protocol == TCP {
 		// A TCP proxy cannot avoid the endpoint that has just failed, and least request would favor it.
-		// The user timeout is omitted, because a busy database may stop reading for a long time.
 		m.LbPolicy = clusterv3.Cluster_ROUND_ROBIN
 		return nil
 	}
 	options, err := c.protocolOptions()
-	m.UpstreamBindConfig, m.TypedExtensionProtocolOptions = c.Pool.socketOptions(), map[string]*anypb.Any{wire.HTTPProtocolOptions: options}
+	m.TypedExtensionProtocolOptions = map[string]*anypb.Any{wire.HTTPProtocolOptions: options}
 	return err
 }
 

@@ -17,6 +17,7 @@ type Pool struct {
 	ConnectTimeout  time.Duration // per attempt; 0 selects Envoy's default
 	IdleTimeout     time.Duration // for connections without requests; 0 disables it
 	Keepalive       wire.Keepalive
+	ReceiveBuffer   wire.ReceiveBuffer
 	Windows         wire.Windows // used only with HTTP/2
 	ResponseHeaders wire.HeaderLimit
 	NoEjection      bool // disables outlier detection
@@ -44,11 +45,13 @@ func (p Pool) connectTimeout(secure bool) *durationpb.Duration {
 	return durationpb.New(timeout)
 }
 
-func (p Pool) socketOptions() *corev3.BindConfig {
-	if p.Keepalive.IdleSeconds == 0 {
-		return nil
+// socketOptions omits the user timeout for opaque streams, because a busy database may stop reading for a long time.
+func (p Pool) socketOptions(protocol Protocol) *corev3.BindConfig {
+	options := wire.BufferLimits(p.ReceiveBuffer)
+	if protocol != TCP && p.Keepalive.IdleSeconds != 0 {
+		options = append(options, p.Keepalive.UserTimeout())
 	}
-	return &corev3.BindConfig{SocketOptions: []*corev3.SocketOption{p.Keepalive.UserTimeout()}}
+	return &corev3.BindConfig{SocketOptions: options}
 }
 
 func (p Pool) httpOptions() *corev3.HttpProtocolOptions {

@@ -42,6 +42,7 @@ clients:
 backends:
   connectTimeoutMilliseconds: 1500
   tcpKeepalive: {idleSeconds: 60, intervalSeconds: 10, probes: 3}
+  receiveBufferKiB: 320
   retryBufferKiB: 1024
   allowExternalNames: false
   allowUnverifiedTLS: false

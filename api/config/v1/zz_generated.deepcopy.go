@@ -410,6 +410,11 @@ func (in *BackendPolicy) DeepCopyInto(out *BackendPolicy) {
 		*out = new(HTTP2Windows)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.ReceiveBufferKiB != nil {
+		in, out := &in.ReceiveBufferKiB, &out.ReceiveBufferKiB
+		*out = new(int32)
+		**out = **in
+	}
 	if in.RetryBufferKiB != nil {
 		in, out := &in.RetryBufferKiB, &out.RetryBufferKiB
 		*out = new(int32)

@@ -114,6 +114,9 @@ spec:
             {{- end }}
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            {{- if not (kindIs "invalid" .Values.mesh.receiveBufferKiB) }}
+            - --envoy-receive-buffer-kib={{ int .Values.mesh.receiveBufferKiB }}
+            {{- end }}
             {{- with $agent.envoy.maxConnections }}
             - --envoy-max-connections={{ int64 . }}
             {{- end }}

@@ -149,6 +149,18 @@ spec:
                           timeout. Default true.
                         type: boolean
                     type: object
+                  receiveBufferKiB:
+                    description: |-
+                      Kernel memory for the unread data of each HTTP/1.1 or TCP backend connection, in KiB. A slow download holds this
+                      much, and a fast one gets at most this much per round trip to the backend. Linux allows up to twice the node's
+                      net.core.rmem_max, which is often 416 KiB in all. For distant backends, use 0, which lets Linux choose. Default 320.
+                    format: int32
+                    maximum: 65536
+                    minimum: 0
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: must be 0, or at least 128
+                      rule: self == 0 || self >= 128
                   retryBufferKiB:
                     description: |-
                       Size of the largest request body that can be retried, in KiB. Each upload in progress holds up to

@@ -33,19 +33,7 @@ const (
 	peerIdleTimeout = time.Minute
 	// maxConnectionAge bounds how long new requests use a connection with a replaced SVID.
 	maxConnectionAge = time.Hour
-
-	// Linux constants. They describe the node's platform, which may differ from this program's.
-	solSocket       = 1
-	soMark          = 36
-	ipprotoTCP      = 6
-	tcpNotSentLowat = 25
 )
-
-// limitUnsent keeps the kernel from queuing megabytes for each receiver that stalls. Unlike a fixed send
-// buffer, it does not limit the data in flight, and so not the throughput to distant peers.
-func limitUnsent() *corev3.SocketOption {
-	return &corev3.SocketOption{Level: ipprotoTCP, Name: tcpNotSentLowat, Value: &corev3.SocketOption_IntValue{IntValue: bufferLimit}}
-}
 
 // keepalive detects the lost peer of an idle connection within a minute. Sockets have no user timeout,
 // because that would also close a connection whose receiver has paused.
@@ -66,7 +54,7 @@ func (b *builder) rawSocket() *corev3.TransportSocket {
 
 // newCluster returns a cluster whose connections start in the network namespace of the downstream
 // connection's pod, and bypass capture.
-func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryType) *clusterv3.Cluster {
+func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryType, receive wire.ReceiveBuffer) *clusterv3.Cluster {
 	return &clusterv3.Cluster{
 		Name:                          name,
 		ClusterDiscoveryType:          &clusterv3.Cluster_Type{Type: discovery},
@@ -77,7 +65,7 @@ func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryTy
 		UpstreamBindConfig: &corev3.BindConfig{
 			SourceAddress:        wire.SocketAddress("0.0.0.0", 0).GetSocketAddress(),
 			LocalAddressSelector: b.Extension("envoy.upstream.local_address_selector.filter_state_override", &overridev3.Config{}),
-			SocketOptions:        []*corev3.SocketOption{{Level: solSocket, Name: soMark, Value: &corev3.SocketOption_IntValue{IntValue: mesh.SocketMark}}, limitUnsent()},
+			SocketOptions:        append(wire.BufferLimits(receive), wire.Mark(mesh.SocketMark)),
 		},
 	}
 }

@@ -11,6 +11,7 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -28,12 +29,14 @@ type Node struct {
 	Identities []string                     // those that have an SVID, sorted
 	Telemetry  map[string]*meshv1.Telemetry // by namespace; all telemetry is off in a namespace without an entry
 	Watched    []string                     // namespaces whose calls Envoy streams to the agent
+
+	ReceiveBuffer wire.ReceiveBuffer
 }
 
 // Resources returns the shared clusters, the sampling scopes and the runtime layer.
 func (n Node) Resources() ([]*resource.Resource, error) {
 	var b builder
-	application := newCluster(&b, hcm.ApplicationCluster, clusterv3.Cluster_ORIGINAL_DST)
+	application := newCluster(&b, hcm.ApplicationCluster, clusterv3.Cluster_ORIGINAL_DST, n.ReceiveBuffer)
 	application.LbPolicy = clusterv3.Cluster_CLUSTER_PROVIDED
 	// An application may tie a login to a connection. Each inbound connection belongs to one calling pod.
 	application.ConnectionPoolPerDownstreamConnection = true
@@ -51,7 +54,7 @@ func (n Node) Resources() ([]*resource.Resource, error) {
 	n.addEgressClusters(&b)
 
 	if len(n.Identities) > 0 {
-		prefetch := newCluster(&b, prefetchCluster, clusterv3.Cluster_STATIC)
+		prefetch := newCluster(&b, prefetchCluster, clusterv3.Cluster_STATIC, 0)
 		prefetch.TransportSocket = clientTLS{prefetch: n.Identities}.transportSocket(&b)
 		b.add(prefetch.GetName(), prefetch)
 	}

@@ -7,6 +7,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -21,9 +22,9 @@ func CheckPeer(p *meshv1.Peer) error {
 
 // PodCluster returns the cluster for connections to the IP of an enrolled pod. It accepts only that
 // pod's identity. Without preload, Envoy gets it on demand. The record must have passed CheckPeer.
-func PodCluster(p *meshv1.Peer, preload bool) (*resource.Resource, error) {
+func PodCluster(p *meshv1.Peer, preload bool, receive wire.ReceiveBuffer) (*resource.Resource, error) {
 	var b builder
-	c := newCluster(&b, PodClusterName(p.GetIp()), clusterv3.Cluster_STATIC)
+	c := newCluster(&b, PodClusterName(p.GetIp()), clusterv3.Cluster_STATIC, receive)
 	if mesh.IsIPv6(p.GetIp()) {
 		allowIPv6(c)
 	}

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/set_filter_state/v3"
@@ -23,6 +22,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -47,6 +47,8 @@ type Pod struct {
 
 	ClientAge time.Duration // see [hcm.Pod]
 	Slot      mesh.Slot     // selects the listeners' ports
+
+	ReceiveBuffer wire.ReceiveBuffer
 }
 
 // The roles of a pod's listeners. Each is the end of a listener's name, and its label in metrics.
@@ -171,8 +173,9 @@ func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
 	port = uint32(p.Slot.Port(uint16(port)))
 	l := &listenerv3.Listener{
 		Name: p.listenerName(role), StatPrefix: role,
-		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
-		SocketOptions:                 []*corev3.SocketOption{limitUnsent()}, // accepted sockets inherit it
+		PerConnectionBufferLimitBytes:        wrapperspb.UInt32(bufferLimit),
+		SocketOptions:                        wire.BufferLimits(p.ReceiveBuffer),
+		MaxConnectionsToAcceptPerSocketEvent: wrapperspb.UInt32(wire.AcceptBatch),
 		// On loopback, the probes keep a half-closed connection in the kernel's table of address translations.
 		TcpKeepalive: keepalive().Encode(),
 		// With SO_REUSEPORT, the application could bind the port and take part of the traffic.

@@ -77,6 +77,8 @@ type ServicePort struct {
 	// External means that callers dial a load balancer or a node, so internalTrafficPolicy does not apply.
 	External bool
 	noIPv4   bool
+
+	ReceiveBuffer wire.ReceiveBuffer
 }
 
 func (s ServicePort) httpName() string {
@@ -138,7 +140,7 @@ func (s ServicePort) TCPCluster(address netip.AddrPort, preload bool) ([]*resour
 // cluster returns a cluster and adds its endpoints. TLS is the default transport, and only endpoints
 // that are marked as not enrolled get plaintext.
 func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluster_LbPolicy, alpn ...string) *clusterv3.Cluster {
-	c := newCluster(b, name, clusterv3.Cluster_EDS)
+	c := newCluster(b, name, clusterv3.Cluster_EDS, s.ReceiveBuffer)
 	if name = s.peers().EndpointsName(name); s.isDualStack() {
 		name += "|dual-stack" // a cluster with subsets and its endpoints are replaced in one step
 	}

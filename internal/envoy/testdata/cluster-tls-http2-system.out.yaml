@@ -88,4 +88,9 @@ typed_extension_protocol_options:
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.retry.host.previous_hosts.v3.PreviousHostsPredicate
       retry_on: connect-failure,refused-stream,reset-before-request
+upstream_bind_config:
+  socket_options:
+  - int_value: "65536"
+    level: "6"
+    name: "25"
 upstream_connection_options: {}

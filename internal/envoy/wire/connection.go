@@ -19,13 +19,8 @@ type Keepalive struct {
 // overrides the probe count, so it must equal the total keepalive time. It also closes a connection
 // whose receiver stops reading for that long.
 func (k Keepalive) UserTimeout() *corev3.SocketOption {
-	// Linux constants. They describe the proxy's platform, which may differ from this program's.
-	const ipprotoTCP, tcpUserTimeout = 6, 18
 	seconds := int64(k.IdleSeconds) + int64(k.IntervalSeconds)*int64(k.Probes)
-	return &corev3.SocketOption{
-		Level: ipprotoTCP, Name: tcpUserTimeout,
-		Value: &corev3.SocketOption_IntValue{IntValue: min(seconds*1000, math.MaxInt32)},
-	}
+	return socketOption(ipprotoTCP, tcpUserTimeout, min(seconds*1000, math.MaxInt32))
 }
 
 // Encode returns nil if keepalive is disabled.

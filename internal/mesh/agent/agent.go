@@ -18,6 +18,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/mesh/agent/budget"
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/handover"
@@ -163,8 +164,11 @@ func (a *agent) setupReconciler() (err error) {
 		Wake: a.wake, RegistryWake: a.registryWake, Mesh: a.mesh.feed, Node: a.node.feed, Registry: a.registry.feed,
 		SVIDs: a.svids, Conditions: a.conditions, Warn: a.warnings.Warn, MeshFile: a.meshFile, Envoy: a.XDS, MaxGrants: a.maxGrants(),
 		OpenStreams: func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
-		Plan:        plan.Config{Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog, Collector: otlp.Endpoint != "", Preload: a.preloadBudget()},
-		Sandboxes:   sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
+		Plan: plan.Config{
+			Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog,
+			Collector: otlp.Endpoint != "", Preload: a.preloadBudget(), ReceiveBuffer: wire.ReceiveBuffer(c.ReceiveBufferKiB),
+		},
+		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
 		Pods: a.kernel.Node, TargetsChanged: a.targetsChanged, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,
 	})
 	return err

@@ -43,7 +43,7 @@ func (p *Planner) computePeer(peer *meshv1.Peer) (output, error) {
 	if !p.includes(envoymesh.PodClusterName(peer.GetIp()), preload) {
 		return output{destinations: map[Destination][]resource.Name{d: nil}}, nil
 	}
-	cluster, err := envoymesh.PodCluster(peer, preload)
+	cluster, err := envoymesh.PodCluster(peer, preload, p.config.ReceiveBuffer)
 	return output{
 		resources:    []*resource.Resource{cluster},
 		destinations: map[Destination][]resource.Name{d: resource.NamesOf(cluster)},

@@ -17,6 +17,7 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
 	envoymesh "aether.io/aether/internal/envoy/mesh"
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -34,6 +35,8 @@ type Config struct {
 	// Preload limits Envoy's memory for the clusters that it gets in advance, in bytes. The plan then includes any
 	// other cluster only after Request. With 0, it includes all.
 	Preload int64
+
+	ReceiveBuffer wire.ReceiveBuffer
 }
 
 // Change is the difference between the results of two calls to Flush.
@@ -259,7 +262,9 @@ func (p *Planner) compute(u unit) (output, error) {
 
 // computeNode returns the resources that all pods share.
 func (p *Planner) computeNode() (output, error) {
-	node := envoymesh.Node{Identities: slices.Sorted(maps.Keys(p.svids)), Telemetry: p.telemetry, Watched: p.watched}
+	node := envoymesh.Node{
+		Identities: slices.Sorted(maps.Keys(p.svids)), Telemetry: p.telemetry, Watched: p.watched, ReceiveBuffer: p.config.ReceiveBuffer,
+	}
 	for _, pod := range p.pods {
 		node.Pods = append(node.Pods, p.model(pod))
 	}

@@ -51,7 +51,9 @@ func (p *Planner) isCaptured(s *meshv1.Service) bool {
 }
 
 func (p *Planner) servicePort(s *meshv1.Service, port *meshv1.Port) envoymesh.ServicePort {
-	return envoymesh.ServicePort{Service: s, Port: port, Node: p.config.Node, Zone: p.zone, NoIPv6: p.config.NoIPv6}
+	return envoymesh.ServicePort{
+		Service: s, Port: port, Node: p.config.Node, Zone: p.zone, NoIPv6: p.config.NoIPv6, ReceiveBuffer: p.config.ReceiveBuffer,
+	}
 }
 
 func (p *Planner) computeService(s *meshv1.Service) (output, error) {

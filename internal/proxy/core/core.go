@@ -60,7 +60,7 @@ func New(c Config) (*Core, error) {
 	p.CallLog.SubscribeTap(p.Taps.Record)
 	var err error
 	if p.XDS, err = xds.New(xds.Config{
-		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack,
+		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack, LimitBuffers: !c.Mesh,
 		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Register: p.CallLog.Register, Log: c.Log, Registerer: c.Metrics,
 	}); err != nil {
 		return nil, err

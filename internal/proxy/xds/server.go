@@ -35,6 +35,8 @@ type Config struct {
 	AdminSocket string // Envoy's admin socket; if empty, warming resources and the drain time are unknown
 	StateDir    string // dedicated directory for the last known good configuration; empty disables persistence
 	DualStack   bool   // listeners on 0.0.0.0 also accept IPv6; must not change while Envoy runs
+	// LimitBuffers bounds the kernel memory of the connections that listeners accept.
+	LimitBuffers bool
 
 	// ExternalMeshCA means that the mesh's certificates are not from the built-in CA. Observed then omits
 	// them, because a rotation of that CA would wait for them.

@@ -59,9 +59,7 @@ func (s service) DeltaAggregatedResources(g discoveryv3.AggregatedDiscoveryServi
 	for {
 		select {
 		case r := <-st.outbox:
-			if s.cfg.DualStack {
-				bindDualStack(r)
-			}
+			s.cfg.configureSockets(r)
 			if err := g.Send(r); err != nil {
 				return err //nolint:wrapcheck // returned to gRPC unchanged
 			}

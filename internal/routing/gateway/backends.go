@@ -45,6 +45,7 @@ func readBackends(e *configv1.GatewayParametersSpec) Backends {
 	}
 	out := Backends{HTTP1: pool, HTTP2: pool, ExternalNames: *p.AllowExternalNames, UnverifiedTLS: *p.AllowUnverifiedTLS}
 	out.HTTP1.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 1)) * time.Second
+	out.HTTP1.ReceiveBuffer = wire.ReceiveBuffer(*p.ReceiveBufferKiB) // Envoy never stops reading an HTTP/2 connection
 	out.HTTP2.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 60)) * time.Second
 	out.HTTP2.Windows = readWindows(p.HTTP2)
 	return out

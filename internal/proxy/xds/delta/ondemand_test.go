@@ -55,7 +55,7 @@ func TestAPreloadedPodClusterIsSentAndStaysCurrent(t *testing.T) {
 	b.tracker.Update(b.diff(s, false))
 	b.connect()
 	for i, step := range []struct{ preload, sent bool }{{false, false}, {true, true}, {false, true}} {
-		cluster, err := mesh.PodCluster(&meshv1.Peer{Ip: "10.0.0.1", Identity: "spiffe://td/ns/shop/sa/db"}, step.preload)
+		cluster, err := mesh.PodCluster(&meshv1.Peer{Ip: "10.0.0.1", Identity: "spiffe://td/ns/shop/sa/db"}, step.preload, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

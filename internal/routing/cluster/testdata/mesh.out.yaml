@@ -109,6 +109,12 @@ typedExtensionProtocolOptions:
       retryOn: connect-failure,refused-stream,reset-before-request,retriable-headers
 upstreamBindConfig:
   socketOptions:
+  - intValue: "65536"
+    level: "6"
+    name: "25"
+  - intValue: "163840"
+    level: "1"
+    name: "8"
   - intValue: "90000"
     level: "6"
     name: "18"
@@ -232,6 +238,12 @@ typedExtensionProtocolOptions:
       retryOn: connect-failure,refused-stream,reset-before-request,retriable-headers
 upstreamBindConfig:
   socketOptions:
+  - intValue: "65536"
+    level: "6"
+    name: "25"
+  - intValue: "163840"
+    level: "1"
+    name: "8"
   - intValue: "90000"
     level: "6"
     name: "18"

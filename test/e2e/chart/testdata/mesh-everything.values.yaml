@@ -16,6 +16,7 @@ networkPolicy:
   metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
   discoveryFrom: [{podSelector: {matchLabels: {app.kubernetes.io/component: shared-proxy}}}]
 mesh:
+  receiveBufferKiB: 0
   enabled: true
   clusterName: west
   http: on-demand
