@@ -6,6 +6,7 @@
 //	                                  client ◄──checks─── liveness ──────► Envoy workers
 //	                                                      drain ─────────► Envoy admin API
 //	                                                      authservice ◄──► Envoy workers
+//	                                                      shed ──────────► Envoy workers
 //
 // Package core supplies the components that the mesh agent also uses. This package does not start Envoy,
 // read flags or environment variables, or use the Kubernetes API.
@@ -27,6 +28,7 @@ import (
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/localsecret"
+	"aether.io/aether/internal/proxy/shed"
 )
 
 // proxy holds the components of a running proxy.
@@ -75,7 +77,27 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	own := []run.Part{{Name: "discovery stream", Run: p.stream.Run}, {Name: "drain", Run: p.drain.Run}, {Name: "auth service", Run: auth.Run}}
-	return run.All(ctx, c.Log, core.Grace, slices.Concat(p.Parts(), secrets, own, servers)...)
+	shedding, err := p.setupShedding()
+	if err != nil {
+		return err
+	}
+	return run.All(ctx, c.Log, core.Grace, slices.Concat(p.Parts(), secrets, own, shedding, servers)...)
+}
+
+// setupShedding returns the component that keeps Envoy within its memory limit, if it has one.
+func (p *proxy) setupShedding() ([]run.Part, error) {
+	c := p.c
+	if c.MemoryLimit == 0 {
+		return nil, nil
+	}
+	shedder, err := shed.New(shed.Config{
+		Limits: bootstrap.Config{MemoryLimit: c.MemoryLimit}.Limits(), Socket: bootstrap.ShedSocket(c.AdminSocket),
+		Heap: p.Admin.Heap, Log: c.Log, Registerer: c.Metrics,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return []run.Part{{Name: "load shedding", Run: shedder.Run}}, nil
 }
 
 // setupSecrets creates the components that give Envoy its certificates for the mesh, and returns them.

@@ -17,6 +17,7 @@ import (
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
+	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	upstreamv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/upstreams/http/v3"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/types/known/anypb"
@@ -119,7 +120,7 @@ func New(c Config) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	probes, err := c.probeListeners()
+	listeners, err := c.localListeners()
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +128,7 @@ func New(c Config) ([]byte, error) {
 	m := &bootstrapv3.Bootstrap{
 		Node:            &corev3.Node{Id: c.NodeID, Cluster: c.Cluster},
 		Admin:           &bootstrapv3.Admin{Address: wire.Pipe(c.AdminSocket, adminMode), IgnoreGlobalConnLimit: true},
-		StaticResources: &bootstrapv3.Bootstrap_StaticResources{Clusters: []*clusterv3.Cluster{xds}, Listeners: probes},
+		StaticResources: &bootstrapv3.Bootstrap_StaticResources{Clusters: []*clusterv3.Cluster{xds}, Listeners: listeners},
 		DynamicResources: &bootstrapv3.Bootstrap_DynamicResources{
 			AdsConfig: adsStream(),
 			CdsConfig: wire.ADS(0),
@@ -163,6 +164,16 @@ func New(c Config) ([]byte, error) {
 		return nil, fmt.Errorf("check bootstrap: %w", err)
 	}
 	return stableJSON(m)
+}
+
+// localListeners returns the listeners for probes and for shedding.
+func (c Config) localListeners() ([]*listenerv3.Listener, error) {
+	listeners, err := c.probeListeners()
+	if err != nil || c.MemoryLimit == 0 {
+		return listeners, err
+	}
+	shed, err := c.shedListener()
+	return append(listeners, shed), err
 }
 
 // stableJSON encodes m with normalized whitespace. The output of protojson varies between builds.

@@ -33,20 +33,19 @@ const (
 	reservedBytes = 24 << 20
 	// heapRefresh is short, because uploads can fill buffers at the speed of the network.
 	heapRefresh = 25 * time.Millisecond
-	// largeStreamLog2 makes streams that buffer at least 64 KiB eligible for a reset.
-	largeStreamLog2 = 16
-	meshStreamLog2  = 11
+	// smallestStreamLog2 is the first of Envoy's eight size classes of HTTP/2 streams. The last then includes every
+	// stalled stream, so that those are reset before other requests are refused.
+	smallestStreamLog2 = 11
 
 	minMeshHeadroom = 2000 // connections
 )
 
 // Stages of an overload, as fractions of the heap budget.
 const (
-	reclaimAt   = 0.75 // release free memory and start to shorten idle timeouts
-	meshResetAt = 0.80 // the counterpart of resetAt in the mesh
-	resetAt     = 0.85 // start to reset the largest streams
-	refuseAt    = 0.90 // refuse new connections and requests
-	abortAt     = 0.95 // close connections that send more data
+	reclaimAt = 0.75 // release free memory and start to shorten idle timeouts
+	resetAt   = 0.80 // start to reset the largest streams
+	refuseAt  = 0.90 // refuse new connections and requests
+	abortAt   = 0.95 // close connections that send more data
 )
 
 // CheckMemoryLimit rejects a Config.MemoryLimit that is too low for Envoy to serve anything.
@@ -74,7 +73,7 @@ func (c Config) connectionLimit() uint64 {
 	return DefaultMaxConnections
 }
 
-// Limits holds the limits within which an agent keeps its Envoy. Zero means none.
+// Limits holds the limits within which a proxy or an agent keeps its Envoy. Zero means none.
 type Limits struct {
 	Memory      int64 // bytes of heap and kernel buffers together
 	Heap        int64 // bytes of heap at which Envoy refuses connections
@@ -99,28 +98,16 @@ func (c Config) refuseConnectionsAt() int64 {
 	return limit
 }
 
-// streamResets returns the size class from which HTTP/2 streams can be reset, and when that happens. Envoy has
-// eight classes, and includes one more at each eighth of the range. In the mesh, the largest class includes
-// every stalled stream, so that those are reset before the requests of other pods are refused. The range ends
-// at 1, because Envoy stops resetting at its end.
-func (c Config) streamResets() (smallestLog2 uint32, when []*overloadv3.Trigger) {
-	if c.Mesh {
-		return meshStreamLog2, between(meshResetAt, 1)
-	}
-	return largeStreamLog2, between(resetAt, abortAt)
-}
-
-// allocator makes tcmalloc return free memory to the kernel before it grows beyond the budget. In the mesh it
-// also does so continuously, because the kernel's socket buffers need the same memory.
+// allocator makes tcmalloc return free memory to the kernel before it grows beyond the budget. It also does
+// so continuously, because the kernel's socket buffers need the same memory.
 func (c Config) allocator() *bootstrapv3.MemoryAllocatorManager {
 	if c.MemoryLimit == 0 {
 		return nil
 	}
-	m := &bootstrapv3.MemoryAllocatorManager{SoftMemoryLimitBytes: wrapperspb.UInt64(c.heapBudget())}
-	if c.Mesh {
-		m.BytesToRelease = c.MemoryLimit / 100 // per second
+	return &bootstrapv3.MemoryAllocatorManager{
+		SoftMemoryLimitBytes: wrapperspb.UInt64(c.heapBudget()),
+		BytesToRelease:       c.MemoryLimit / 100, // per second
 	}
-	return m
 }
 
 // overloadManager limits connections and, given a memory limit, sheds load as the heap fills.
@@ -142,16 +129,16 @@ func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_TRANSPORT_SOCKET_CONNECT, 2*time.Second),
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_HTTP_DOWNSTREAM_STREAM_IDLE, 10*time.Second),
 	}})
-	smallestStream, resets := c.streamResets()
 	return &overloadv3.OverloadManager{
 		RefreshInterval:     durationpb.New(heapRefresh),
 		ResourceMonitors:    append(monitors, monitor(heapMonitor, heap)),
-		BufferFactoryConfig: &overloadv3.BufferFactoryConfig{MinimumAccountToTrackPowerOfTwo: smallestStream},
+		BufferFactoryConfig: &overloadv3.BufferFactoryConfig{MinimumAccountToTrackPowerOfTwo: smallestStreamLog2},
 		Actions: []*overloadv3.OverloadAction{
 			{Name: actionPrefix + "shrink_heap", Triggers: above(reclaimAt), TypedConfig: shrink},
 			// Timeouts are shortest whenever requests are refused, so idle clients cannot prolong that.
 			{Name: actionPrefix + "reduce_timeouts", Triggers: between(reclaimAt, refuseAt), TypedConfig: timers},
-			{Name: actionPrefix + "reset_high_memory_stream", Triggers: resets},
+			// Envoy includes one more size class at each eighth of the range, and stops resetting at its end.
+			{Name: actionPrefix + "reset_high_memory_stream", Triggers: between(resetAt, 1)},
 			{Name: actionPrefix + "disable_http_keepalive", Triggers: above(refuseAt)},
 			{Name: actionPrefix + "stop_accepting_requests", Triggers: above(refuseAt)},
 		},

@@ -39,11 +39,16 @@ const (
 	idOffset         = 4
 	inodeOffset      = 68
 
-	idSize     = 48 // inet_diag_sockid, which starts with the local port
-	peerOffset = 20
+	idSize       = 48 // inet_diag_sockid, which starts with the local port
+	peerOffset   = 20
+	cookieOffset = 40
 
-	lastACKOffset = 56  // tcpi_last_ack_recv in tcp_info, in milliseconds
-	unsentOffset  = 144 // tcpi_notsent_bytes
+	lastSentOffset      = 44  // tcpi_last_data_sent in tcp_info, in milliseconds
+	lastReceivedOffset  = 52  // tcpi_last_data_recv
+	lastACKOffset       = 56  // tcpi_last_ack_recv
+	bytesSentOffset     = 120 // tcpi_bytes_acked
+	bytesReceivedOffset = 128 // tcpi_bytes_received
+	unsentOffset        = 144 // tcpi_notsent_bytes
 
 	receivedOffset = 0  // SK_MEMINFO_RMEM_ALLOC
 	reservedOffset = 16 // SK_MEMINFO_FWD_ALLOC
@@ -61,8 +66,16 @@ type Socket struct {
 	Unanswered int           // retransmissions or window probes since the last acknowledgment
 	Silence    time.Duration // time since that acknowledgment
 
+	Sent, Received int64 // bytes since the connection started
+	ReceivedLast   bool  // the latest data came from the peer
+
 	family byte
 	id     [idSize]byte // includes the socket's cookie, so it cannot match a later connection with the same addresses
+}
+
+// Cookie returns the value of the socket option SO_COOKIE, which identifies the socket on its node.
+func (s *Socket) Cookie() uint64 {
+	return uint64(word(s.id[:], cookieOffset+4))<<32 | uint64(word(s.id[:], cookieOffset))
 }
 
 // List returns Envoy's sockets in the IP families of a pod's addresses. otherPorts are those on which Envoy listens
@@ -152,7 +165,8 @@ func parse(message []byte, reserved []uint16) (s Socket, isEnvoys bool) {
 		case attributeMark:
 			marked = word(a.Data, 0) == mesh.SocketMark
 		case attributeInfo:
-			described, s.Unsent, s.Silence = true, word(a.Data, unsentOffset) > 0, time.Duration(word(a.Data, lastACKOffset))*time.Millisecond
+			described = true
+			s.readInfo(a.Data)
 		case attributeMemory:
 			s.Memory = int64(word(a.Data, receivedOffset)) + int64(word(a.Data, queuedOffset)) + int64(max(0, int32(word(a.Data, reservedOffset))))
 		}
@@ -161,6 +175,17 @@ func parse(message []byte, reserved []uint16) (s Socket, isEnvoys bool) {
 		s.Listener = port
 	}
 	return s, described && (marked || s.Listener != 0)
+}
+
+// readInfo reads a tcp_info.
+func (s *Socket) readInfo(info []byte) {
+	s.Unsent = word(info, unsentOffset) > 0
+	s.Silence = time.Duration(word(info, lastACKOffset)) * time.Millisecond
+	s.ReceivedLast = word(info, lastReceivedOffset) < word(info, lastSentOffset)
+	if len(info) >= bytesReceivedOffset+8 {
+		s.Sent = int64(binary.NativeEndian.Uint64(info[bytesSentOffset:]))
+		s.Received = int64(binary.NativeEndian.Uint64(info[bytesReceivedOffset:]))
+	}
 }
 
 // word returns 0 for a field that an older kernel omits.

@@ -2,8 +2,7 @@
 // (ADR 0067). Envoy can only refuse the connections of all pods alike. Before it comes to that, this package
 // closes connections in the heaviest namespace, and reports that to the owner of the pod.
 //
-// Envoy does not account by pod, so the weights are estimated from its sockets. Listing them is expensive, and
-// happens only when the node's totals have grown enough that a limit could be exceeded.
+// Envoy does not account by pod, so the weights are estimated from its sockets.
 package budget
 
 import (
@@ -21,17 +20,12 @@ import (
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sockdiag"
 	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/internal/process/logkey"
-	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/pressure"
 )
 
-const (
-	// Bounds of the time between two checks.
-	minInterval = 25 * time.Millisecond
-	maxInterval = time.Second
-	// heapTimeout keeps an Envoy that is busy with its configuration from delaying the other checks.
-	heapTimeout = 250 * time.Millisecond
-)
+// refresh is the longest time between two listings of all sockets.
+const refresh = 30 * time.Second
 
 // Pod is a pod in which Envoy listens.
 type Pod struct {
@@ -44,7 +38,8 @@ type Pod struct {
 
 // Config configures an Enforcer. All fields are required.
 type Config struct {
-	Limits     Limits
+	Limits     pressure.Limits
+	Socket     string // see bootstrap.ShedSocket
 	Pods       func() []Pod
 	Heap       func(context.Context) (allocated, resident int64, err error) // in bytes
 	Warn       func(pod warning.Pod, reason, message string)                // must not block
@@ -54,15 +49,11 @@ type Config struct {
 
 // Enforcer closes connections to keep the node's Envoy within its limits.
 type Enforcer struct {
-	c      Config
-	closed *prometheus.CounterVec
-
-	// Only Run uses the fields below.
-	now      gauges
-	cached   int64  // see usage
-	lowest   gauges // the minimum of each gauge since measured was taken
-	measured usage
-	failure  run.LastError
+	c       Config
+	closed  *prometheus.CounterVec
+	monitor *pressure.Monitor
+	envoy   envoyadmin.SocketClient
+	uploads uploads // only Run uses it
 }
 
 // New returns an Enforcer. Call Run to start it.
@@ -70,60 +61,33 @@ func New(c Config) (*Enforcer, error) {
 	closed := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "aether_agent_shed_connections_total", Help: "Connections that the agent closed because their namespace exceeded its share of the node, by reason.",
 	}, []string{"reason"})
-	return &Enforcer{c: c, closed: closed}, c.Registerer.Register(closed)
+	// Prometheus sees no increase in the first sample of a series.
+	closed.WithLabelValues(mesh.ReasonMemoryExceeded)
+	closed.WithLabelValues(mesh.ReasonConnectionsExceeded)
+	e := &Enforcer{c: c, closed: closed, envoy: envoyadmin.NewSocketClient(c.Socket)}
+	var err error
+	e.monitor, err = pressure.New(pressure.Config{
+		Limits: c.Limits, Heap: c.Heap, Relieve: e.relieve, Refresh: refresh, Log: c.Log, Registerer: c.Registerer,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return e, c.Registerer.Register(closed)
 }
 
 // Run enforces the limits until ctx is done.
 func (e *Enforcer) Run(ctx context.Context) error {
-	return run.Loop(ctx, nil, func(ctx context.Context) time.Time {
-		wait, err := e.check(ctx)
-		if e.failure.Changed(err) && err != nil {
-			e.c.Log.Error("cannot limit the pods' shares of Envoy, so an overload would affect all pods", logkey.Error, err)
-		}
-		return time.Now().Add(min(max(wait, minInterval), maxInterval))
-	})
+	defer e.envoy.Close()
+	return e.monitor.Run(ctx)
 }
 
-// check returns how long no limit can be exceeded.
-func (e *Enforcer) check(ctx context.Context) (time.Duration, error) {
-	if err := e.read(ctx); err != nil {
-		return maxInterval, err
-	}
-	if wait := e.c.Limits.safeFor(e.bound()); wait >= 0 {
-		return wait, nil
-	}
+func (e *Enforcer) relieve(ctx context.Context, u pressure.Usage) (pressure.Usage, error) {
 	sockets, listErr := e.list()
-	e.measured, e.lowest = measure(e.now.heap, e.cached, sockets), e.now
-	if err := errors.Join(listErr, e.shed(e.c.Limits.decide(e.measured, sockets))); err != nil {
-		return maxInterval, err
-	}
-	return e.c.Limits.safeFor(e.measured), nil
-}
-
-// read updates the gauges. The heap keeps its last value while Envoy does not answer.
-func (e *Enforcer) read(ctx context.Context) error {
-	if e.c.Limits.Memory > 0 {
-		ctx, cancel := context.WithTimeout(ctx, heapTimeout)
-		defer cancel()
-		if heap, resident, err := e.c.Heap(ctx); err == nil {
-			e.now.heap, e.cached = heap, max(0, resident-heap)
-		}
-	}
-	if err := e.now.readKernel(); err != nil {
-		return err
-	}
-	e.lowest = gauges{min(e.lowest.heap, e.now.heap), min(e.lowest.kernel, e.now.kernel), min(e.lowest.sockets, e.now.sockets)}
-	return nil
-}
-
-// bound assumes that all growth since the last measurement belongs to the heaviest namespace.
-func (e *Enforcer) bound() usage {
-	u, kernel, sockets := e.measured, e.now.kernel-e.lowest.kernel, e.now.sockets-e.lowest.sockets
-	kernel += sockets * socketSize
-	return usage{
-		heap: e.now.heap, cached: e.cached, kernel: u.kernel + kernel, heaviest: u.heaviest + kernel + e.now.heap - e.lowest.heap,
-		connections: u.connections + sockets, sockets: u.sockets + sockets,
-	}
+	e.uploads = e.uploads.estimate(sockets, u.Heap)
+	u = measure(u.Heap, u.Cached, sockets)
+	exceeded, chosen := decide(e.c.Limits.Excess(u), sockets)
+	shedErr := e.shed(ctx, exceeded, chosen)
+	return u, errors.Join(listErr, shedErr)
 }
 
 // list omits the connections that another agent's Envoy has accepted.
@@ -138,7 +102,7 @@ func (e *Enforcer) list() (sockets []socket, err error) {
 		own := append(pod.Slot.Ports(), pod.EgressPorts...)
 		for _, s := range found {
 			if s.Listener == 0 || slices.Contains(own, s.Listener) {
-				sockets = append(sockets, socket{s, pod})
+				sockets = append(sockets, socket{Socket: s, pod: pod})
 			}
 		}
 	}
@@ -146,24 +110,17 @@ func (e *Enforcer) list() (sockets []socket, err error) {
 }
 
 // shed closes sockets, and warns about the source of the first.
-func (e *Enforcer) shed(exceeded resource, sockets []socket) error {
-	if len(sockets) == 0 {
-		return nil
+func (e *Enforcer) shed(ctx context.Context, exceeded resource, sockets []socket) error {
+	closed, err := closeInKernel(sockets)
+	if errors.Is(err, errors.ErrUnsupported) && exceeded == memory {
+		closed, err = closeInEnvoy(ctx, e.envoy, sockets)
 	}
-	byPod := map[*Pod][]sockdiag.Socket{}
-	for i := range sockets {
-		byPod[sockets[i].pod] = append(byPod[sockets[i].pod], sockets[i].Socket)
+	if closed > 0 {
+		reason, message := e.describe(exceeded, sockets[0].source())
+		e.closed.WithLabelValues(reason).Add(float64(closed))
+		e.c.Warn(sockets[0].pod.Pod, reason, message)
 	}
-	reason, message := e.describe(exceeded, sockets[0].source())
-	for pod, list := range byPod {
-		n, err := sockdiag.Close(pod.Netns, list)
-		e.closed.WithLabelValues(reason).Add(float64(n))
-		if err != nil && !errors.Is(err, netns.ErrGone) {
-			return err
-		}
-	}
-	e.c.Warn(sockets[0].pod.Pod, reason, message)
-	return nil
+	return err
 }
 
 func (e *Enforcer) describe(exceeded resource, from source) (reason, message string) {

@@ -80,7 +80,7 @@ func heaviest(list []candidate) (namespace string, amount int64) {
 
 // choose returns sockets of the heaviest namespace that together free an amount. They belong to the heaviest pod
 // first, and there to the heaviest source. The light sources of all pods come last, so that pods that are flooded
-// keep their other callers. Stalled connections precede the others, and new ones precede old ones.
+// keep their other callers. Stalled connections come first, then large uploads, and then the newest.
 func choose(sockets []socket, of weight, amount int64) (chosen []socket) {
 	list := candidates(sockets, of)
 	namespace, _ := heaviest(list)
@@ -95,7 +95,7 @@ func choose(sockets []socket, of weight, amount int64) (chosen []socket) {
 	slices.SortFunc(list, func(a, b candidate) int {
 		return cmp.Or(
 			cmp.Compare(heavy(b), heavy(a)), cmp.Compare(pods[b.pod], pods[a.pod]), cmp.Compare(sources[b.source()], sources[a.source()]),
-			cmp.Compare(rank(b.Unsent), rank(a.Unsent)), cmp.Compare(b.Inode, a.Inode),
+			cmp.Compare(rank(b.Unsent), rank(a.Unsent)), cmp.Compare(b.body, a.body), cmp.Compare(b.Inode, a.Inode),
 		)
 	})
 	for _, c := range list {
