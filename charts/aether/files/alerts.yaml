@@ -185,9 +185,28 @@
     summary: Registrar {{ $labels.pod }} reports that endpoints shared between clusters are stale or missing.
     first_step: aetherctl mesh clusters --release-namespace ${NAMESPACE}
 - alert: AetherEnvoyOverloaded
-  expr: max by (namespace, pod) (envoy_overload_envoy_resource_monitors_fixed_heap_pressure{${RELEASE}}) > 75
+  expr: |
+    max by (namespace, pod) (envoy_overload_envoy_resource_monitors_fixed_heap_pressure{${RELEASE}}) > 75
+    or max by (namespace, pod) (aether_envoy_connection_memory_ratio{${RELEASE}}) * 100 > 75
   for: 5m
   labels: {severity: warning}
   annotations:
-    summary: Envoy in pod {{ $labels.namespace }}/{{ $labels.pod }} uses over 75% of its heap budget. It rejects requests at 90%.
+    summary: Envoy in pod {{ $labels.namespace }}/{{ $labels.pod }} uses over 75% of its heap budget or of its memory for connections.
     first_step: Add replicas, or raise the memory limit of the envoy container.
+- alert: AetherEnvoyShedding
+  expr: |
+    sum by (namespace, pod) (increase(aether_proxy_shed_connections_total{${RELEASE}}[10m])) > 0
+    or sum by (namespace, pod) (increase(aether_agent_shed_connections_total{${RELEASE}}[10m])) > 0
+    or sum by (namespace, pod) (increase(envoy_envoy_overload_actions_reset_high_memory_stream_count{${RELEASE}}[10m])) > 0
+  for: 1m
+  labels: {severity: warning}
+  annotations:
+    summary: Pod {{ $labels.namespace }}/{{ $labels.pod }} has ended its heaviest transfers to keep Envoy within its limits.
+    first_step: Add replicas, or raise the memory limit of the envoy container.
+- alert: AetherEnvoyCannotShed
+  expr: max by (namespace, pod) (aether_envoy_shedding_failed{${RELEASE}}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: Pod {{ $labels.namespace }}/{{ $labels.pod }} cannot measure or close Envoy's sockets, so slow transfers can exhaust its memory.
+    first_step: kubectl --namespace {{ $labels.namespace }} logs {{ $labels.pod }} --all-containers

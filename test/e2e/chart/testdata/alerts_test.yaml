@@ -305,6 +305,27 @@ tests:
       - expr: 'count by (node) (ALERTS{alertname="AetherAgentDegraded", alertstate="firing"})'
         eval_time: 11m
         exp_samples: [{labels: '{node="one"}', value: 1}, {labels: '{node="two"}', value: 1}]
+  # Socket buffers fill the memory while the heap stays empty.
+  - interval: 1m
+    input_series:
+      - {series: 'envoy_overload_envoy_resource_monitors_fixed_heap_pressure{release_namespace="aether-system", pod="proxy"}', values: 1x20}
+      - {series: 'aether_envoy_connection_memory_ratio{release_namespace="aether-system", pod="proxy"}', values: 0.7x9 0.9x10}
+      - {series: 'aether_proxy_shed_connections_total{release_namespace="aether-system", pod="proxy"}', values: 0x12 5x7}
+      - {series: 'aether_agent_shed_connections_total{release_namespace="aether-system", pod="agent"}', values: 0x12 5x7}
+      - {series: 'envoy_envoy_overload_actions_reset_high_memory_stream_count{release_namespace="aether-system", pod="http2"}', values: 0x12 5x7}
+      - {series: 'aether_envoy_shedding_failed{release_namespace="aether-system", pod="broken"}', values: 0x9 1x10}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname=~"AetherEnvoy.*", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: []
+      - expr: 'count by (alertname, pod) (ALERTS{alertname=~"AetherEnvoy.*", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="AetherEnvoyOverloaded", pod="proxy"}', value: 1}
+          - {labels: '{alertname="AetherEnvoyShedding", pod="proxy"}', value: 1}
+          - {labels: '{alertname="AetherEnvoyShedding", pod="agent"}', value: 1}
+          - {labels: '{alertname="AetherEnvoyShedding", pod="http2"}', value: 1}
+          - {labels: '{alertname="AetherEnvoyCannotShed", pod="broken"}', value: 1}
   # The alert starts above 75%.
   - interval: 1m
     input_series:
