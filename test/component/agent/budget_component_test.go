@@ -16,12 +16,11 @@ import (
 	"aether.io/aether/test/framework/netns"
 )
 
-// The pod "noisy" floods the pod "web", which "client" keeps calling.
-func TestNoisyPodLosesOnlyItsOwnConnections(t *testing.T) {
-	const memoryLimit, connectionLimit = 256 << 20, 500
+// newNoisyRig returns a running node, and its third pod.
+func newNoisyRig(t *testing.T, configure func(*node)) (*rig, *netns.Pod) {
 	c := newCluster(t)
 	r := &rig{node: newNode(t, c), cluster: c, stopServers: c.serve()}
-	r.config.MemoryLimit, r.config.MaxConnections = memoryLimit, connectionLimit
+	configure(r.node)
 	r.client, r.web = r.newPod(), r.newPod()
 	r.startAgent()
 	r.startEnvoy()
@@ -31,6 +30,14 @@ func TestNoisyPodLosesOnlyItsOwnConnections(t *testing.T) {
 	c.schedule("noisy", func(*meshv1.Workload) {})
 	must.NoError(t, r.add(t, "noisy", noisy, timeout))
 	c.schedule("noisy", running(noisy))
+	return r, noisy
+}
+
+// The pod "noisy" floods the pod "web", which "client" keeps calling.
+func TestNoisyPodLosesOnlyItsOwnConnections(t *testing.T) {
+	const memoryLimit, connectionLimit = 256 << 20, 500
+	r, noisy := newNoisyRig(t, func(n *node) { n.config.MemoryLimit, n.config.MaxConnections = memoryLimit, connectionLimit })
+	c := r.cluster
 
 	twiceTheLimit := func() func() bool {
 		goal := r.downloads.Sent() + 2*memoryLimit

@@ -3,6 +3,7 @@
 package agent_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -64,6 +65,7 @@ func start(t *testing.T, run func(context.Context) error) (stop func()) {
 // node is an agent with its Envoy and the host's directories.
 type node struct {
 	t       *testing.T
+	envoy   string // replaces the program; optional
 	config  agent.Config
 	memory  string // the pod's memory volume
 	inspect *inspect.Client
@@ -94,7 +96,7 @@ func newNode(t *testing.T, c *cluster) *node {
 			RegistryDir: in("registry"), CNISocket: in("run/cni.sock"), CNIBinDir: in("bin"), CNIConfDir: in("conf"), CNIPlugin: in("aether-cni"), NetnsDir: in("netns"),
 		},
 		NodeName: nodeName, RegistrarEndpoint: "https://" + registrarAddress, MeshConfigPath: in("etc/mesh-config.yaml"), AccessLog: in("access.log"),
-		Timing: lifecycle.Timing{Settle: time.Second, Missing: 200 * time.Millisecond},
+		Timing: lifecycle.Timing{Settle: time.Second, Missing: 200 * time.Millisecond}, ReceiveBufferKiB: agent.DefaultReceiveBufferKiB,
 	}}
 	t.Cleanup(n.inspect.Close)
 	return n
@@ -115,7 +117,7 @@ func (n *node) startAgent() {
 }
 
 func (n *node) startEnvoy() {
-	envoyProgram := programs.Envoy(n.t)
+	envoyProgram := cmp.Or(n.envoy, programs.Envoy(n.t))
 	n.stopEnvoy = start(n.t, func(ctx context.Context) error {
 		cmd := exec.CommandContext(ctx, envoyProgram, "--config-path", n.config.EnvoyBootstrapPath, "--log-level", "error",
 			"--concurrency", "1", "--disable-hot-restart", "--drain-time-s", "60", "--drain-strategy", "immediate", "--file-flush-interval-msec", "50")

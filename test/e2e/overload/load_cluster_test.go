@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"aether.io/aether/test/framework/flood"
 )
 
 // A load returns when it has sent everything, and holds its connections open until ctx is done. It
@@ -52,7 +54,7 @@ func slowUploads(http2 bool) load {
 			context.AfterFunc(ctx, func() { _ = r.Close() })
 			go func() {
 				defer r.Close()
-				req, _ := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+address, r)
+				req, _ := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+address+flood.Sink, r)
 				if resp, err := transport.RoundTrip(req); err == nil {
 					_ = resp.Body.Close()
 				}

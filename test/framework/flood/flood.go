@@ -1,4 +1,4 @@
-// Package flood makes a pod a noisy neighbor: it opens connections and downloads that nobody reads.
+// Package flood overloads a proxy with idle connections, and with transfers that stall or trickle.
 package flood
 
 import (
@@ -17,6 +17,8 @@ import (
 const (
 	// bufferSize keeps the data in the proxies, instead of in the kernel buffers of the test.
 	bufferSize = 32 << 10
+	// socketBuffer does the same, but does not slow down a transfer on loopback, whose segments have 64 KiB.
+	socketBuffer = 128 << 10
 	// workers is the number of attempts at a time.
 	workers = 4
 	// patience limits an attempt, because a flood is expected to fail.
@@ -27,9 +29,12 @@ const (
 const (
 	Endless = "/endless"
 	Empty   = "/empty"
+	Sink    = "/sink"
+
+	slowSink = "/slow-sink"
 )
 
-// Server is an HTTP handler with an endless download.
+// Server is an HTTP handler with an endless download, and with sinks for uploads.
 type Server struct{ sent atomic.Int64 }
 
 // Sent returns the bytes that all downloads have written.
@@ -37,9 +42,17 @@ func (s *Server) Sent() int64 { return s.sent.Load() }
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path != Endless {
-		return
+	switch r.URL.Path {
+	case Endless:
+		s.download(w)
+	case Sink:
+		_, _ = io.Copy(struct{ io.Writer }{io.Discard}, r.Body)
+	case slowSink:
+		copySlowly(r.Context(), io.Discard, r.Body, func() {})
 	}
+}
+
+func (s *Server) download(w io.Writer) {
 	for data := make([]byte, bufferSize); ; s.sent.Add(bufferSize) {
 		if _, err := w.Write(data); err != nil {
 			return
@@ -53,11 +66,17 @@ func Serve(t testing.TB, l net.Listener, h http.Handler) {
 	s.Protocols.SetHTTP1(true)
 	s.Protocols.SetUnencryptedHTTP2(true)
 	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		_ = c.(*net.TCPConn).SetWriteBuffer(bufferSize) // fails only if the connection is closed
+		limitBuffers(c)
 		return ctx
 	}
 	go func() { _ = s.Serve(l) }() // stopped by Close
 	t.Cleanup(func() { _ = s.Close() })
+}
+
+// limitBuffers ignores errors, which mean that the connection is closed.
+func limitBuffers(c net.Conn) {
+	_ = c.(*net.TCPConn).SetReadBuffer(socketBuffer)
+	_ = c.(*net.TCPConn).SetWriteBuffer(socketBuffer)
 }
 
 // Client holds the connections and streams of a flood.
