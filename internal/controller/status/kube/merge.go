@@ -74,16 +74,16 @@ func (s *Sink) merge(o object.Object, d status.Document) error {
 		o := o.(*gatewayv1.Gateway)
 		next := v.DeepCopy()
 		next.Conditions = mergeGatewayConditions(o.Status.Conditions, v.Conditions)
-		keepListeners(o.Status.Listeners, next.Listeners, func(l gatewayv1.ListenerStatus) (gatewayv1.SectionName, []metav1.Condition) {
-			return l.Name, l.Conditions
+		mergeListeners(o.Status.Listeners, next.Listeners, func(l *gatewayv1.ListenerStatus) (gatewayv1.SectionName, *[]metav1.Condition) {
+			return l.Name, &l.Conditions
 		})
 		o.Status = *next
 	case *gatewayv1.ListenerSetStatus:
 		o := o.(*gatewayv1.ListenerSet)
 		next := v.DeepCopy()
 		next.Conditions = mergeConditions(o.Status.Conditions, v.Conditions)
-		keepListeners(o.Status.Listeners, next.Listeners, func(l gatewayv1.ListenerEntryStatus) (gatewayv1.SectionName, []metav1.Condition) {
-			return l.Name, l.Conditions
+		mergeListeners(o.Status.Listeners, next.Listeners, func(l *gatewayv1.ListenerEntryStatus) (gatewayv1.SectionName, *[]metav1.Condition) {
+			return l.Name, &l.Conditions
 		})
 		o.Status = *next
 	case *gatewayv1.RouteStatus:
@@ -145,8 +145,9 @@ func ancestor(p *gatewayv1.PolicyAncestorStatus) entry {
 
 // List size limits of the Gateway API.
 const (
-	maxParents   = 32
-	maxAncestors = 16
+	maxParents    = 32
+	maxAncestors  = 16
+	maxConditions = 8
 )
 
 // mergeEntries returns the entries of other controllers unchanged, followed by as many wanted entries
@@ -214,14 +215,30 @@ func keepTransitions(now, next []metav1.Condition) {
 	}
 }
 
-// keepListeners applies keepTransitions to listeners with the same name.
-func keepListeners[T any](now, next []T, of func(T) (gatewayv1.SectionName, []metav1.Condition)) {
-	for _, wanted := range next {
-		name, conditions := of(wanted)
-		for _, old := range now {
-			if oldName, oldConditions := of(old); oldName == name {
-				keepTransitions(oldConditions, conditions)
+// mergeListeners applies mergeListenerConditions to the listeners in next that have a stored status.
+func mergeListeners[T any](now, next []T, of func(*T) (gatewayv1.SectionName, *[]metav1.Condition)) {
+	for i := range next {
+		name, wanted := of(&next[i])
+		for j := range now {
+			if oldName, old := of(&now[j]); oldName == name {
+				*wanted = mergeListenerConditions(*old, *wanted)
 			}
 		}
 	}
+}
+
+// mergeListenerConditions is like mergeGatewayConditions for a listener. If the list gets too long for the API
+// server, it drops the last conditions of other writers.
+func mergeListenerConditions(now, wanted []metav1.Condition) (out []metav1.Condition) {
+	spare := maxConditions - len(wanted)
+	for _, c := range mergeConditions(now, wanted) {
+		switch {
+		case meta.FindStatusCondition(wanted, c.Type) != nil:
+			out = append(out, c)
+		case spare > 0 && c.Type != string(gatewayv1.ListenerConditionOverlappingTLSConfig):
+			out = append(out, c)
+			spare--
+		}
+	}
+	return out
 }
