@@ -6,6 +6,10 @@
 package gatewayfields
 
 import (
+	"encoding/json"
+	"errors"
+	"strings"
+
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -14,7 +18,7 @@ import (
 
 // Unmarshal decodes an object of any supported release.
 func Unmarshal(data []byte, into object.Object) error {
-	if err := utiljson.Unmarshal(data, into); err != nil {
+	if err := utiljson.Unmarshal(data, into); err != nil && !isLargeAuthBody(err) {
 		return err
 	}
 	switch o := into.(type) {
@@ -24,6 +28,13 @@ func Unmarshal(data []byte, into object.Object) error {
 		return readListenerSet(data, &o.Spec)
 	}
 	return ReadSessions(data, into)
+}
+
+// isLargeAuthBody reports whether the size in an ExternalAuth filter exceeds the 16 bits of the linked type. The
+// decoder still fills the other fields, and the routing graph rejects the filter.
+func isLargeAuthBody(err error) bool {
+	mismatch, is := errors.AsType[*json.UnmarshalTypeError](err)
+	return is && strings.HasSuffix(mismatch.Field, ".externalAuth.forwardBody.maxSize")
 }
 
 func specOf[T any](data []byte) (T, error) {
