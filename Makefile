@@ -88,7 +88,16 @@ e2e-programs: component-programs cluster-programs cluster-packages console-tools
 lint: $(EMBEDDED) $(TOOLS) ## run gofumpt, vet and the linters in .golangci.yml
 	$(TOOLS)/golangci-lint run ./...
 	cd tools/gen && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
-	cd test/conformance && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
+	@$(MAKE) lint-conformance
+
+# The linter cannot read the newer Go that the suite needs. It checks a copy of test/conformance against
+# the suite of the Gateway API release in the root go.mod.
+LINT_COPY := .build/lint/test/conformance
+.PHONY: lint-conformance
+lint-conformance: $(TOOLS)
+	@rm -rf $(LINT_COPY) && mkdir -p $(LINT_COPY) && cp go.mod go.sum test/conformance/*.go test/conformance/*.yaml $(LINT_COPY)
+	@$(GO) -C $(LINT_COPY) get sigs.k8s.io/gateway-api/conformance@$$($(GO) list -m -f '{{.Version}}' sigs.k8s.io/gateway-api)
+	cd $(LINT_COPY) && $(TOOLS)/golangci-lint run --config '$(CURDIR)/.golangci.yml' ./...
 
 .PHONY: cross-check
 cross-check: ## type-check the programs for macOS, Windows and linux/arm64

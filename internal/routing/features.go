@@ -12,11 +12,21 @@ import (
 )
 
 // SupportedFeatures returns the Gateway API features that Aether implements for every class, sorted by name. The
-// documentation and the conformance report use this list. GatewayClass status omits the features
+// names are those of the linked release. GatewayClass status omits the features
 // that the installed CRDs lack.
 func SupportedFeatures() []gatewayv1.SupportedFeature {
 	var builtIn *gatewayapi.Installed
 	return builtIn.Available(implementedFeatures(), false)
+}
+
+// NewestFeatures is like [SupportedFeatures] for the newest supported release, which the conformance report covers.
+func NewestFeatures() (list []gatewayv1.SupportedFeature) {
+	for _, f := range implementedFeatures() {
+		if f.Until == 0 && !f.Dedicated {
+			list = append(list, gatewayv1.SupportedFeature{Name: gatewayv1.FeatureName(f.Name)})
+		}
+	}
+	return list
 }
 
 // DedicatedFeatures returns the further features of a GatewayClass whose parameters select dedicated proxies.
@@ -91,6 +101,7 @@ func withNamesOfV17(list []gatewayapi.Feature) []gatewayapi.Feature {
 		}
 	}
 	return append(list,
+		gatewayapi.Feature{Name: "GatewayRouteHostnameIntersectionPrecedence", Kind: object.Gateway, Since: 7},
 		gatewayapi.Feature{Name: "GRPCRouteRequestHeaderModifier", Kind: "GRPCRoute", Since: 7},
 		gatewayapi.Feature{Name: "HTTPRouteBackendURLRewrite", Kind: object.HTTPRoute, Since: 7},
 		gatewayapi.Feature{Name: "HTTPRouteRetryCodes", Kind: object.HTTPRoute, Field: "spec.rules.retry", Since: 7})

@@ -74,7 +74,7 @@ func table(all []*example.Example, supported []gatewayv1.SupportedFeature) strin
 This table shows which Gateway API features Aether's GatewayClass lists in ` + "`status.supportedFeatures`" + `, with examples.
 A class omits the features that the [installed CRDs lack](gateway-api-versions.md#features-that-need-newer-crds), and lists
 GatewayInfrastructure only if its own parameters select [dedicated proxies](gatewayparameters.md#shared-and-dedicated).
-Features of the experimental channel are marked. The [retry backoff](httproute.md#retries) deviates from the specification.
+The names and channels are those of v1.6. [Features of v1.7](gateway-api-versions.md#features-of-v17) lists the later changes.
 The Mesh features need the [service mesh](../quickstart/mesh.md), and a GatewayClass does not list them.
 
 | Feature | Supported | Examples |

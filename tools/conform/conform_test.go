@@ -22,11 +22,11 @@ func TestBackendImagesAreFoundInManifests(t *testing.T) {
 	}{
 		"every tag of a known image": {
 			fstest.MapFS{
-				"base/manifests.yaml": file("      - image: " + echo + ":v1\n        image: '" + coreDNS + ":v3'\n"),
+				"base/manifests.yaml": file("      - image: " + echo + ":v1\n        image: '" + echo + ":v3'\n"),
 				"tests/a.yaml":        file("image: " + echo + ":v2"), "tests/b.yaml": file("image: example.test/other:v1"),
 				"mesh/c.yaml": file("image: " + meshEcho + ":v4"),
 			},
-			map[string]string{echo + ":v1": echo, echo + ":v2": echo, coreDNS + ":v3": coreDNS, meshEcho + ":v4": meshEcho},
+			map[string]string{echo + ":v1": echo, echo + ":v2": echo, echo + ":v3": echo, meshEcho + ":v4": meshEcho},
 			"",
 		},
 		"unknown image in the base manifests": {fstest.MapFS{"base/manifests.yaml": file("image: example.test/other:v1")}, nil, "base/manifests.yaml needs image example.test/other:v1"},
@@ -74,7 +74,7 @@ func TestUsableAddressIsLastInPool(t *testing.T) {
 // reported returns a passing report with one unsupported feature, modified by change.
 func reported(change func(core, extended map[string]any)) []byte {
 	var supported []string
-	for _, f := range routing.SupportedFeatures() {
+	for _, f := range routing.NewestFeatures() {
 		if f.Name != "Gateway" && f.Name != "HTTPRoute" && f.Name != "ReferenceGrant" {
 			supported = append(supported, string(f.Name))
 		}
@@ -136,4 +136,4 @@ func TestReportMustMatchClaimedFeatures(t *testing.T) {
 }
 
 // first returns the first supported feature, which is an extended one.
-func first() gatewayv1.FeatureName { return routing.SupportedFeatures()[0].Name }
+func first() gatewayv1.FeatureName { return routing.NewestFeatures()[0].Name }

@@ -20,13 +20,12 @@ import (
 	"aether.io/aether/test/cluster/image"
 )
 
-// The suite's images, without tags. echo-basic serves HTTP and gRPC, CoreDNS is the UDP backend, and
-// echo-advanced is both server and client in the mesh tests.
+// The suite's images, without tags. echo-basic serves HTTP, gRPC, TCP and UDP, and echo-advanced is both
+// server and client in the mesh tests.
 const (
-	echo        = "registry.k8s.io/gateway-api/echo-basic"
-	echoPackage = suite + "/echo-basic"
-	meshEcho    = "registry.k8s.io/gateway-api/echo-advanced"
-	coreDNS     = "registry.k8s.io/coredns/coredns"
+	echo        = "registry.k8s.io/gateway-api/conformance/echo-basic"
+	echoPackage = "sigs.k8s.io/gateway-api-conformance-images/echo-basic"
+	meshEcho    = "registry.k8s.io/gateway-api/conformance/echo-advanced"
 )
 
 var imageLine = regexp.MustCompile(`(?m)^\s*(?:- )?image:\s*["']?([^\s"']+)`)
@@ -63,7 +62,7 @@ func load(ctx context.Context, c cluster.Cluster, out string) error {
 	return nil
 }
 
-// buildImages returns the suite's images by untagged name. It reuses the cluster's CoreDNS.
+// buildImages returns the suite's images by untagged name.
 func buildImages(ctx context.Context, out string) (map[string]image.Image, error) {
 	program := filepath.Join(out, "echo-basic")
 	if err := goTool(ctx, nil, "build", "-trimpath", "-ldflags=-s -w", "-o", program, echoPackage); err != nil {
@@ -73,18 +72,12 @@ func buildImages(ctx context.Context, out string) (map[string]image.Image, error
 	if err != nil {
 		return nil, err
 	}
-	dns, err := build.CoreDNS(".").Make(ctx, cache, os.Stderr)
+	basic, err := image.FromProgram(echo, program)
 	if err != nil {
 		return nil, err
 	}
-	images := map[string]image.Image{}
-	for name, program := range map[string]string{echo: program, coreDNS: dns} {
-		if images[name], err = image.FromProgram(name, program); err != nil {
-			return nil, err
-		}
-	}
-	images[meshEcho], err = meshEchoImage(ctx, cache)
-	return images, err
+	advanced, err := meshEchoImage(ctx, cache)
+	return map[string]image.Image{echo: basic, meshEcho: advanced}, err
 }
 
 // meshEchoImage returns an image with the layout of Istio's echo image. The tests do not verify its
@@ -124,7 +117,7 @@ func backends(manifests fs.FS) (map[string]string, error) {
 			for _, m := range imageLine.FindAllSubmatch(text, -1) {
 				full := string(m[1])
 				switch name, _, _ := strings.Cut(full, ":"); {
-				case name == echo, name == meshEcho, name == coreDNS:
+				case name == echo, name == meshEcho:
 					images[full] = name
 				case folder != "tests":
 					return nil, fmt.Errorf("%s needs image %s, which this tool cannot build", file, full)
@@ -139,10 +132,11 @@ func backends(manifests fs.FS) (map[string]string, error) {
 }
 
 // goTool runs the go command in the suite's module, with cgo disabled so that binaries are static.
+// The suite needs a newer Go than Aether, so the command may download the toolchain that the module names.
 func goTool(ctx context.Context, stdout *strings.Builder, args ...string) error {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = module
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTOOLCHAIN=auto")
 	cmd.Stderr = os.Stderr
 	if stdout != nil {
 		cmd.Stdout = stdout

@@ -72,10 +72,10 @@ func conform(ctx context.Context, s settings) error {
 		return err
 	}
 	program := filepath.Join(s.out, "suite.test")
-	if err := goTool(ctx, nil, "test", "-c", "-o", program, "."); err != nil {
+	if err := goTool(ctx, nil, "test", "-c", "-vet=off", "-o", program, "."); err != nil {
 		return err
 	}
-	if err := withExperimentalCRDs(ctx, c, func() error { return runAll(ctx, c, s.plan(program, c.Kubeconfig())) }); err != nil {
+	if err := withSuiteCRDs(ctx, c, func() error { return runAll(ctx, c, s.plan(program, c.Kubeconfig())) }); err != nil {
 		return err
 	}
 	if s.only != "" {

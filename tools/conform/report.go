@@ -66,7 +66,7 @@ func check(text []byte) error {
 
 // gatewayFeatures returns the features that Aether claims for Gateways.
 func gatewayFeatures() (names []string) {
-	for _, f := range routing.SupportedFeatures() {
+	for _, f := range routing.NewestFeatures() {
 		names = append(names, string(f.Name))
 	}
 	return names

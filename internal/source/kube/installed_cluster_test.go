@@ -51,7 +51,9 @@ func TestEverySupportedReleaseIsHealthyAndListsItsFeatures(t *testing.T) {
 	tls := []string{"GatewayBackendClientCertificate", "GatewayFrontendClientCertificateValidation", "GatewayFrontendClientCertificateValidationInsecureFallback"}
 	retry := []string{"HTTPRouteRetry", "HTTPRouteRetryBackendTimeout", "HTTPRouteRetryConnectionError"}
 	tlsRoute, tcpAndUDP := []string{"TLSRoute", "TLSRouteModeMixed", "TLSRouteModeTerminate"}, []string{"TCPRoute", "UDPRoute"}
-	added := map[string][]string{"v1.7.1": {"GRPCRouteRequestHeaderModifier", "HTTPRouteBackendURLRewrite", "HTTPRouteRetryCodes"}}
+	added := map[string][]string{"v1.7.1": {
+		"GatewayRouteHostnameIntersectionPrecedence", "GRPCRouteRequestHeaderModifier", "HTTPRouteBackendURLRewrite", "HTTPRouteRetryCodes",
+	}}
 	for _, c := range []struct {
 		release, channel string
 		omitted          []string
