@@ -535,8 +535,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               retry:
-                description: Retries for rules without a retry field. They apply to
-                  all methods, including POST.
+                description: Retries for rules without a retry field.
                 properties:
                   attempts:
                     description: Number of retries after the first attempt. 0 disables
@@ -555,8 +554,9 @@ spec:
                         as 30s or 1500ms
                       rule: self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')
                   codes:
-                    description: Response statuses to retry. Failed connections, resets
-                      and attempts that time out are always retried.
+                    description: |-
+                      Response statuses to retry, for all methods. Failed connections are always retried. Resets and attempts that
+                      time out are retried for idempotent methods.
                     items:
                       format: int32
                       maximum: 599
@@ -566,6 +566,11 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                 type: object
+              retryNonIdempotent:
+                description: |-
+                  Lets the retry of a rule or policy repeat a POST, PATCH or gRPC call after a reset or an attempt that timed out.
+                  The backend may then process the request more than once. Default false.
+                type: boolean
               rewrites:
                 description: Path rewrites with capture groups. The first that matches
                   applies, in place of a rule's own path rewrite.

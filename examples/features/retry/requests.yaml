@@ -16,8 +16,20 @@ requests:
   send: GET http://shop.example.com/orders
   headers: {echo-status: "500"}
   expect: {status: 500, backend: shop, copies: {shop: 1}}
-- name: a lost connection is retried for any method
+- name: a lost connection is retried for an idempotent method
+  send: PUT http://shop.example.com/orders
+  headers: {echo-drop: "2"}
+  expect: {backend: shop, copies: {shop: 3}}
+- name: a POST that may have been processed is not repeated, even if the client asks for it
   send: POST http://shop.example.com/orders
+  headers: {echo-drop: "1", x-envoy-retry-on: reset}
+  expect: {status: 503, backend: none, copies: {shop: 1}}
+- name: a POST that times out is not repeated
+  send: POST http://shop.example.com/search
+  headers: {echo-delay: 20s}
+  expect: {status: 504, backend: none, copies: {shop: 1}}
+- name: with retryNonIdempotent, a lost connection is retried for any method
+  send: POST http://shop.example.com/payments
   headers: {echo-drop: "1"}
   expect: {backend: shop, copies: {shop: 2}}
 - name: an attempt that times out is retried

@@ -17,3 +17,17 @@ spec:
     retry: {codes: [503], attempts: 1, backoff: 10ms}
     timeouts: {request: 10s, backendRequest: 300ms}
     backendRefs: [{name: shop, port: 80}]
+  # This backend detects duplicates, so the policy below lets a POST reach it twice.
+  - name: payments
+    matches: [{path: {value: /payments}}]
+    retry: {attempts: 1}
+    backendRefs: [{name: shop, port: 80}]
+---
+apiVersion: config.aether.io/v1
+kind: TrafficPolicy
+metadata:
+  name: payments
+spec:
+  targetRefs:
+  - {group: gateway.networking.k8s.io, kind: HTTPRoute, name: shop, sectionName: payments}
+  retryNonIdempotent: true

@@ -10,17 +10,26 @@ import (
 	codecv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/upstream_codec/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	upstreamv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/upstreams/http/v3"
+	"google.golang.org/protobuf/proto"
 
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 )
 
+// NoRetryHeader keeps a caller's Envoy from retrying a response because of its status. It is the only header with
+// that effect, and Envoy ignores its value.
+const NoRetryHeader = envoyHeaders + "ratelimited"
+
 // markRetriable marks Envoy's own responses to a failed connection to the application, and to an
 // idempotent request that the application dropped. That includes the response of [localReplies], which
 // means that a retry was due but the body was too large for it, and the response to a request that finds no
 // route, because the pod was removed.
+//
+// The response to any other dropped request gets [NoRetryHeader], because a caller that retries 503 would
+// take it for a response of the application.
 func markRetriable(replies *hcmv3.LocalReplyConfig) {
 	const connectFailure, noRoute, connectionClosed, streamReset = "UF", "NR", "UC", "UR"
+	const localReset, protocolError = "LR", "UPE"
 	mark := func(value string) []*corev3.HeaderValueOption {
 		return []*corev3.HeaderValueOption{set(mesh.RetriableHeader, value, overwrite).GetAppend()}
 	}
@@ -28,9 +37,15 @@ func markRetriable(replies *hcmv3.LocalReplyConfig) {
 		m.HeadersToAdd = mark(mesh.RetriableUnsent)
 	}
 	idempotent := headerMatches(":method", strings.Join(idempotentMethods(), "|"))
+	nonIdempotent := proto.CloneOf(idempotent)
+	nonIdempotent.GetHeaderFilter().GetHeader().InvertMatch = true
 	replies.Mappers = append(replies.Mappers,
 		&hcmv3.ResponseMapper{Filter: responseFlag(connectFailure, noRoute), HeadersToAdd: mark(mesh.RetriableUnsent)},
 		&hcmv3.ResponseMapper{Filter: all(responseFlag(connectionClosed, streamReset), idempotent), HeadersToAdd: mark(mesh.RetriableDropped)},
+		&hcmv3.ResponseMapper{
+			Filter:       all(responseFlag(connectionClosed, streamReset, localReset, protocolError), nonIdempotent),
+			HeadersToAdd: []*corev3.HeaderValueOption{set(NoRetryHeader, "false", overwrite).GetAppend()},
+		},
 	)
 }
 

@@ -60,13 +60,15 @@ const MaxRetries = 20
 // Removing the original there instead would change every route table or listener.
 const RetriableCarrier = "proxy-connection"
 
-// Retry extends [DefaultRetryPolicy] for a route. It retries requests of any method after a failed or reset
-// connection. The backends' clusters must omit their retry policy if Backoff is set, and only then.
+// Retry extends [DefaultRetryPolicy] for a route. The backends' clusters
+// must omit their retry policy if Backoff is set, and only then.
 type Retry struct {
 	Attempts uint32        // retries after the first attempt, at most MaxRetries
 	Codes    []uint32      // response statuses that are retried; see [GRPCStatus] for gRPC routes
 	Backoff  time.Duration // average wait before a retry; 0 retries at once
 	PerTry   time.Duration // limit of one attempt, until its response starts; 0 disables it
+	// NonIdempotent repeats a request of any method after a reset or after PerTry, although it may have been processed.
+	NonIdempotent bool
 }
 
 func (r *Retry) check() error {
@@ -134,8 +136,13 @@ func (r *Retry) apply(p *wire.Packer, m *routev3.Route, grpc bool) {
 	if r == nil {
 		return
 	}
+	// The connection manager has already set "reset" for idempotent methods. It includes the timeout of an attempt.
+	retryOn := "retriable-status-codes"
+	if r.NonIdempotent {
+		retryOn += ",reset,envoy-ratelimited" // the latter overrides [hcm.NoRetryHeader]
+	}
 	m.RequestHeadersToAdd = append(m.RequestHeadersToAdd,
-		header("x-envoy-retry-on", "reset,retriable-status-codes", overwrite), // reset includes the timeout of an attempt
+		header("x-envoy-retry-on", retryOn, add),
 		header("x-envoy-max-retries", fmt.Sprint(r.Attempts), overwrite))
 	if len(r.Codes) > 0 {
 		codes := make([]string, len(r.Codes))

@@ -18,6 +18,7 @@ type Action struct {
 	IdleTimeout         time.Duration  // may be wire.Never
 	Session             *route.Session // an empty Name or Path selects the rule's default
 	GRPCWeb             *route.CORS    // for gRPC routes
+	RetryNonIdempotent  bool           // see [route.Retry]
 	UnverifiedTLS       bool
 }
 
@@ -27,6 +28,7 @@ func (a Action) Or(o Action) Action {
 		a.Redirects, a.Direct = slices.Concat(a.Redirects, o.Redirects), o.Direct
 	}
 	a.Rewrites = slices.Concat(a.Rewrites, o.Rewrites)
+	a.RetryNonIdempotent = a.RetryNonIdempotent || o.RetryNonIdempotent
 	a.IdleTimeout, a.Session, a.GRPCWeb = cmp.Or(a.IdleTimeout, o.IdleTimeout), cmp.Or(a.Session, o.Session), cmp.Or(a.GRPCWeb, o.GRPCWeb)
 	a.UnverifiedTLS = a.UnverifiedTLS || o.UnverifiedTLS
 	return a
@@ -40,6 +42,10 @@ func (m *Match) Apply(a Action) {
 	}
 	if len(m.Backends) > 0 {
 		m.Captures = slices.Concat(a.Redirects, a.Rewrites)
+	}
+	if m.Retry != nil && a.RetryNonIdempotent {
+		m.Retry = new(*m.Retry) // other listeners share the original
+		m.Retry.NonIdempotent = true
 	}
 	if m.GRPC {
 		m.CORS = a.GRPCWeb

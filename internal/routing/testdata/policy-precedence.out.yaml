@@ -89,7 +89,7 @@ worlds:
         "*":
           - "*|outdated-listener: prefix , x-envoy-aether-policy= -> 503"
           - "*|dot-segment: regex (?i).*(?:/|%2f|%5c)\\.\\.?(?:(?:;|/|%2f|%5c).*)? -> 404"
-          - "shop/cart/merged/0: prefix /merged -> shop/cart/80~edge/limits~edge/defaults [x-envoy-retry-on=reset,retriable-status-codes x-envoy-max-retries=2], within 15.003s, AuthPolicy edge/office, TrafficPolicy edge/limits,shop/merged,edge/defaults"
+          - "shop/cart/merged/0: prefix /merged -> shop/cart/80~edge/limits~edge/defaults [x-envoy-retry-on=retriable-status-codes x-envoy-max-retries=2], within 15.003s, AuthPolicy edge/office, TrafficPolicy edge/limits,shop/merged,edge/defaults"
           - "shop/cart/merged/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+merged(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/reset/0: prefix /reset -> shop/cart/80~edge/limits~shop/reset~edge/defaults, within 5s, AuthPolicy edge/office, TrafficPolicy edge/limits,shop/reset,edge/defaults"
           - "shop/cart/bound/0: prefix /bound -> shop/cart/80~edge/limits~shop/bound, within 5s, AuthPolicy edge/office,shop/public, TrafficPolicy edge/limits,shop/bound"

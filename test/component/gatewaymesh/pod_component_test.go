@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/framework/controller"
 	"aether.io/aether/test/framework/freeport"
@@ -93,6 +94,9 @@ func (p *pod) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 			fmt.Fprint(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\nfirst frame")
 			_ = conn.Close()
 		}
+	case q.URL.Path == "/dropped":
+		w.Header().Set(hcm.NoRetryHeader, "false")
+		w.WriteHeader(http.StatusServiceUnavailable)
 	case q.URL.Path == "/fail":
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case q.URL.Path == "/serial":

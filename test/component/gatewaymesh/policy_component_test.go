@@ -38,4 +38,19 @@ func TestTrafficPolicyKeepsMutualTLS(t *testing.T) {
 	for range 10 {
 		r.expect("pair", "/", a.meshed("http/1.1"))
 	}
+
+	// The 503 for a POST that the application dropped is not one of the policy's codes.
+	b.retriable.Store(false)
+	copies := func(path string) string {
+		before := a.requests.Load() + b.requests.Load()
+		r.post("pair", path)
+		return fmt.Sprint(a.requests.Load() + b.requests.Load() - before)
+	}
+	r.apply(policy("retry: {attempts: 2, codes: [503]}"))
+	wait.Contains(r.t, "3", func() string { return copies("/fail") })
+	if got := copies("/dropped"); got != "1" {
+		t.Errorf("a dropped POST arrived %s times, want 1", got)
+	}
+	r.apply(policy("retry: {attempts: 2}, retryNonIdempotent: true"))
+	wait.Contains(r.t, "3", func() string { return copies("/dropped") })
 }

@@ -103,6 +103,9 @@ func TestHTTPRoutesSteerTrafficBetweenPods(t *testing.T) {
 		}
 		other.expect(http.StatusOK, http.MethodPost, cart.address+"/again", "x", "echo-id", version+" once", "echo-fail", "1")
 		other.expect(http.StatusServiceUnavailable, http.MethodPost, cart.address+"/again", "x", "echo-id", version+" twice", "echo-fail", "2")
+		// The application drops only the first copy of a request, so a retry would succeed.
+		other.expect(http.StatusServiceUnavailable, http.MethodPost, cart.address+"/again", "x", "echo-id", version+" POST", "echo-drop", "1")
+		other.expect(http.StatusOK, http.MethodPut, cart.address+"/again", "x", "echo-id", version+" PUT", "echo-drop", "1")
 		want := "http://" + cart.GetClusterIps()[0] + ":8083/old"
 		if got := other.expect(http.StatusMovedPermanently, http.MethodGet, cart.address+"/old", "").header.Get("location"); got != want {
 			t.Errorf("%s: redirected to %s, want %s", version, got, want)

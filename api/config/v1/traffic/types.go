@@ -78,9 +78,14 @@ type TrafficPolicySpec struct {
 	// +optional
 	Timeouts *Timeouts `json:"timeouts,omitempty"`
 
-	// Retries for rules without a retry field. They apply to all methods, including POST.
+	// Retries for rules without a retry field.
 	// +optional
 	Retry *Retry `json:"retry,omitempty"`
+
+	// Lets the retry of a rule or policy repeat a POST, PATCH or gRPC call after a reset or an attempt that timed out.
+	// The backend may then process the request more than once. Default false.
+	// +optional
+	RetryNonIdempotent *bool `json:"retryNonIdempotent,omitempty"`
 
 	// Selection of the endpoint within each backend.
 	// +optional
@@ -258,7 +263,8 @@ type Retry struct {
 	// +kubebuilder:validation:Maximum=20
 	Attempts *int32 `json:"attempts,omitempty"`
 
-	// Response statuses to retry. Failed connections, resets and attempts that time out are always retried.
+	// Response statuses to retry, for all methods. Failed connections are always retried. Resets and attempts that
+	// time out are retried for idempotent methods.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32

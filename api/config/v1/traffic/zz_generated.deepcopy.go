@@ -588,6 +588,11 @@ func (in *TrafficPolicySpec) DeepCopyInto(out *TrafficPolicySpec) {
 		*out = new(Retry)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.RetryNonIdempotent != nil {
+		in, out := &in.RetryNonIdempotent, &out.RetryNonIdempotent
+		*out = new(bool)
+		**out = **in
+	}
 	if in.LoadBalancer != nil {
 		in, out := &in.LoadBalancer, &out.LoadBalancer
 		*out = new(LoadBalancer)

@@ -3,10 +3,9 @@ match:
   prefix: /
 name: shop/cart/0/0
 request_headers_to_add:
-- append_action: OVERWRITE_IF_EXISTS_OR_ADD
-  header:
+- header:
     key: x-envoy-retry-on
-    value: reset,retriable-status-codes
+    value: retriable-status-codes
 - append_action: OVERWRITE_IF_EXISTS_OR_ADD
   header:
     key: x-envoy-max-retries

@@ -441,7 +441,7 @@ var otherKeys = map[string][2]string{
 	"proxy-redirect-to":               {"off", missing["proxy-redirect-from"]},
 	"proxy-ssl-location-only":         {"false", "the TLS settings for backends apply to the paths of their own Ingress"},
 	"relative-redirects":              {"false", "redirects have absolute URLs"},
-	"retry-non-idempotent":            {"false", "set retry in a TrafficPolicy"},
+	"retry-non-idempotent":            {"false", "set retry and retryNonIdempotent in a TrafficPolicy"},
 	"service-upstream":                {"false", missing["service-upstream"]},
 	"ssl-ciphers":                     {"", "the Gateway has fixed cipher suites, all with forward secrecy"},
 	"ssl-ecdh-curve":                  {"auto", "the Gateway has fixed curves"},

@@ -51,6 +51,7 @@ func action(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) (a httprule.
 		sample.Name = cmp.Or(sample.Name, "default")
 		note("sessionCookie", validate(route.Route{Session: &sample}))
 	}
+	a.RetryNonIdempotent = ptr.Deref(spec.RetryNonIdempotent, false)
 	if in := spec.GRPCWeb; in != nil && len(in.AllowOrigins) > 0 {
 		a.GRPCWeb = grpcWebCORS(in)
 		note("grpcWeb", validate(route.Route{Filters: route.Filters{CORS: a.GRPCWeb}}))
