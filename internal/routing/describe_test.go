@@ -382,7 +382,8 @@ func describeRoute(r *routev3.Route) string {
 		if h.GetInvertMatch() {
 			is = "!="
 		}
-		fmt.Fprintf(&b, ", %s%s%s%s", h.GetName(), is, h.GetStringMatch().GetExact(), h.GetStringMatch().GetSafeRegex().GetRegex())
+		value := h.GetStringMatch()
+		fmt.Fprintf(&b, ", %s%s%s%s", h.GetName(), is, value.GetExact()+value.GetPrefix(), value.GetSafeRegex().GetRegex())
 	}
 	for _, q := range m.GetQueryParameters() {
 		fmt.Fprintf(&b, ", ?%s=%s%s", q.GetName(), q.GetStringMatch().GetExact(), q.GetStringMatch().GetSafeRegex().GetRegex())

@@ -25,6 +25,22 @@ requests:
   expect:
     backend: none
     headers: {grpc-status: "12"}
+- name: on a shared hostname, the GRPCRoute gets the calls
+  send: POST http://app.example.com/shop.Orders/Get
+  protocol: HTTP/2
+  headers: {content-type: application/grpc+proto, te: trailers}
+  expect: {backend: stable}
+- name: the HTTPRoute gets the other requests
+  send: GET http://app.example.com/images/logo.png
+  expect: {backend: canary}
+- name: a named service gets its requests with any content type
+  send: POST http://app.example.com/shop.Cart/Get
+  headers: {content-type: application/json}
+  expect: {backend: stable}
+- name: so does a path of the HTTPRoute
+  send: POST http://app.example.com/admin/users
+  headers: {content-type: application/grpc-web}
+  expect: {backend: canary}
 statuses:
 - object: GRPCRoute/default/rpc
   parent: web

@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/source/loader"
 )
 
@@ -65,6 +68,10 @@ func codes(list []analyze.Finding) []code.ID {
 
 // triggers maps each code without example manifests to a function that triggers it.
 var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
+	"AET2010": func(*testing.T) []analyze.Finding { // only older controllers set this reason
+		c := metav1.Condition{Type: "Accepted", Status: metav1.ConditionFalse, Reason: "HostnameConflict"}
+		return []analyze.Finding{analyze.FindingFor(object.Key{Kind: object.GRPCRoute, Name: "rpc"}, c)}
+	},
 	code.ClassDeleting:       deletingClass,
 	code.Unlisted:            aKindThatIsNotListed,
 	code.CertificateExpiring: func(t *testing.T) []analyze.Finding { return aCertificate(t, "shop.example.com", 10*day) },

@@ -78,6 +78,8 @@ func (a *analysis) reportShadow(m, by match, at map[string]bool) {
 	hosts := abridge.List(slices.Sorted(maps.Keys(at)), maxHosts)
 	why := "it comes first in the same route"
 	switch {
+	case by.GRPC && m.owner.Kind == object.HTTPRoute:
+		why = "a GRPCRoute takes precedence over an HTTPRoute"
 	case by.Rank != m.Rank:
 		why = "the dialect of the Ingress orders its path so"
 	case by.owner == m.owner:
@@ -101,6 +103,9 @@ func matchPath(m match) string {
 // mesh, hostnames are ignored, and matches for different callers do not compete.
 func shadowed(v *routev3.VirtualHost, matches map[string]match, inMesh bool) (out []shadow, free []string) {
 	first, seen := map[string]string{}, map[string]bool{}
+	hasHTTPRoute := slices.ContainsFunc(v.GetRoutes(), func(r *routev3.Route) bool {
+		return matches[matchName(r)].owner.Kind == object.HTTPRoute
+	})
 	for _, r := range v.GetRoutes() {
 		name := matchName(r)
 		m, is := matches[name]
@@ -111,6 +116,9 @@ func shadowed(v *routev3.VirtualHost, matches map[string]match, inMesh bool) (ou
 		}
 		seen[name] = true
 		conditions := conditionKey(m)
+		if hasHTTPRoute && m.SpansServices() {
+			conditions += " gRPC content"
+		}
 		for _, caller := range r.GetMatch().GetFilterState() {
 			conditions += " " + caller.GetStringMatch().GetExact()
 		}

@@ -103,6 +103,11 @@ func compile(m *matcherv3.StringMatcher) (func(string) bool, error) {
 	switch p := m.GetMatchPattern().(type) {
 	case *matcherv3.StringMatcher_Exact:
 		return func(s string) bool { return s == p.Exact || m.GetIgnoreCase() && strings.EqualFold(s, p.Exact) }, nil
+	case *matcherv3.StringMatcher_Prefix:
+		return func(s string) bool {
+			start := s[:min(len(s), len(p.Prefix))]
+			return start == p.Prefix || m.GetIgnoreCase() && strings.EqualFold(start, p.Prefix)
+		}, nil
 	case *matcherv3.StringMatcher_SafeRegex:
 		return compileRegex(p.SafeRegex)
 	default:

@@ -46,6 +46,9 @@ func describeMismatch(r route.Route, failed simulate.Mismatch, request simulate.
 	}
 	for _, h := range r.Headers {
 		if failed == (simulate.Mismatch{Part: simulate.PartHeader, Name: h.Name}) {
+			if h == route.GRPCContent() {
+				return fieldHeaders, "it needs a gRPC content type, because an HTTPRoute has the same hostname"
+			}
 			return fieldHeaders, needs(describeValue("header", h.Name, h.Value, h.Regex), len(request.Values(h.Name)) > 0)
 		}
 	}
@@ -79,6 +82,9 @@ func describeFilters(r route.Route, backend func(string) string) []Filter {
 		detail := fmt.Sprintf("attempts %d, codes %v", r.Retry.Attempts, r.Retry.Codes)
 		if r.GRPC {
 			detail += fmt.Sprintf(", gRPC statuses %v", r.Retry.GRPCStatuses())
+		}
+		if r.Retry.NonIdempotent {
+			detail += ", all methods after a reset"
 		}
 		list = append(list, Filter{Type: "Retry", Detail: detail})
 	}

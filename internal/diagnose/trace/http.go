@@ -147,6 +147,10 @@ func (a *attempt) advantage(best, other *table.Entry) string {
 		return ingressAdvantage(best, other)
 	case best.Host.Name != other.Host.Name || hostname.ComparePrecedence(own, theirs) != 0:
 		return "the selected route has the more specific hostname " + own
+	case !withIngress && best.GRPC && !other.GRPC:
+		return "the selected match belongs to a GRPCRoute, and its path is at least as specific"
+	case !withIngress && other.GRPC && !best.GRPC:
+		return "the selected match has a more specific path"
 	}
 	kind, _ := a.kinds.Find(best.Origin.Kind)
 	if best.Rank == other.Rank && best.From != other.From && other.Rank[0] != expansion.DefaultClass {

@@ -67,7 +67,11 @@ func matchHeader(name string, m *matcherv3.StringMatcher) *routev3.HeaderMatcher
 }
 
 func (h HeaderMatch) encode() *routev3.HeaderMatcher {
-	m := matchHeader(h.Name, wire.String(h.Value, h.Regex))
+	value := wire.String(h.Value, h.Regex)
+	if h.Prefix {
+		value = &matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: h.Value}, IgnoreCase: true}
+	}
+	m := matchHeader(h.Name, value)
 	m.InvertMatch, m.TreatMissingHeaderAsEmpty = h.Invert, h.OrEmpty
 	return m
 }

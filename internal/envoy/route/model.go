@@ -83,6 +83,7 @@ type HeaderMatch struct {
 	Value string
 	Regex bool // Value is an RE2 pattern that must match the whole header value
 
+	Prefix  bool // the header must start with Value, in any letter case
 	Invert  bool // the header must not match
 	OrEmpty bool // a missing header counts as empty; otherwise it fails the condition
 }

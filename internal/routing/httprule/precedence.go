@@ -32,6 +32,11 @@ type Match struct {
 	timeouts *gatewayv1.HTTPRouteTimeouts // nil unless the rule sets a timeout, even one of zero
 }
 
+// SpansServices reports whether m is a gRPC match without an exact service.
+func (m Match) SpansServices() bool {
+	return m.GRPC && (m.Path.Kind == envoy.PathRegex || m.Path.Value == "/")
+}
+
 // Compare orders matches whose routes have equally specific hostnames, as the Gateway API
 // requires: by rank, route age, "{namespace}/{name}", rule index and match index.
 func (m Match) Compare(o Match) int {

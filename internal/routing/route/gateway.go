@@ -1,7 +1,6 @@
 package route
 
 import (
-	"cmp"
 	"slices"
 	"unique"
 
@@ -24,12 +23,11 @@ import (
 // gatewayParents attaches routes to the listeners of Gateways and ListenerSets.
 type gatewayParents struct {
 	*Routes
-	conflicts *conflicts
-	quota     namespaceQuota
+	quota namespaceQuota
 }
 
-func newGatewayParents(s *incremental.Graph, r *Routes) *gatewayParents {
-	return &gatewayParents{Routes: r, conflicts: newConflicts(s, r.config.Kinds), quota: newQuota(r.config.SharedMemory, "shared proxy",
+func newGatewayParents(r *Routes) *gatewayParents {
+	return &gatewayParents{Routes: r, quota: newQuota(r.config.SharedMemory, "shared proxy",
 		"use fewer hostnames, matches, regular expressions, backends or backend CA certificates, delete unused routes in the namespace, or attach the route to a Gateway with dedicated proxies")}
 }
 
@@ -78,13 +76,6 @@ func (p *gatewayParents) resolve(c *incremental.Node, k object.Key, b *binding, 
 }
 
 func (p *gatewayParents) claim(c *incremental.Node, from *source, compiled route) {
-	for i := range compiled.Parents {
-		b := &compiled.Parents[i]
-		for _, h := range b.Hosts {
-			at := listenerHost{b.Gateway, p.config.Listener(c, h.Table.Port, h.Host), h.Host}
-			p.conflicts.claims.Put(c, at, claimant{from.key, i}, claim{created: compiled.Created, listed: len(from.spec.Hostnames) > 0})
-		}
-	}
 	if p.quota.enabled() {
 		p.requestQuota(c, from.key, compiled)
 	}
@@ -139,12 +130,11 @@ func (p *gatewayParents) requestQuota(c *incremental.Node, k object.Key, compile
 	p.quota.tracker.Put(c, k.Namespace, k, request)
 }
 
-func (p *gatewayParents) displaced(c *incremental.Node, k object.Key, index int, b *binding) condition.Problem {
-	problem, _ := p.conflicts.losers.Get(c, k, index)
+func (p *gatewayParents) displaced(c *incremental.Node, k object.Key, b *binding) condition.Problem {
 	if b.usesSharedProxies() {
-		problem = cmp.Or(problem, p.quota.check(c, k))
+		return p.quota.check(c, k)
 	}
-	return problem
+	return condition.Problem{}
 }
 
 func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) {

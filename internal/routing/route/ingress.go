@@ -99,13 +99,6 @@ func (p ingressParents) bindIngress(c *incremental.Node, o *networkingv1.Ingress
 	b.Ingress.Causes = x.causes
 }
 
-func (p ingressParents) displaced(c *incremental.Node, k object.Key, _ int, b *binding) condition.Problem {
-	if !b.usesSharedProxies() {
-		return condition.Problem{}
-	}
-	return p.quota.check(c, k)
-}
-
 func (p ingressParents) publish(c *incremental.Node, k object.Key, b *binding) {
 	p.register(c, k, b)
 	for served := range b.byListener() {

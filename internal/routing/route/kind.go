@@ -74,19 +74,15 @@ type Spec struct {
 	Hostnames []gatewayv1.Hostname
 }
 
-// Kinds is a list of route kinds. Its order is the final tie-breaker in a conflict.
+// Kinds is a list of route kinds.
 type Kinds []Kind
 
 // Find returns the route kind with the given name.
 func (ks Kinds) Find(name object.Kind) (Kind, bool) {
-	if i := ks.index(name); i >= 0 {
+	if i := slices.IndexFunc(ks, func(k Kind) bool { return k.Kind == name }); i >= 0 {
 		return ks[i], true
 	}
 	return Kind{}, false
-}
-
-func (ks Kinds) index(name object.Kind) int {
-	return slices.IndexFunc(ks, func(k Kind) bool { return k.Kind == name })
 }
 
 // ByProtocol returns the kinds that can attach to each listener protocol.

@@ -34,8 +34,8 @@ type binder interface {
 type admitter interface {
 	// claim enters the route's bindings of this kind into conflicts and requests their quota.
 	claim(c *incremental.Node, from *source, compiled route)
-	// displaced returns a problem if other routes keep the binding with the given index from being served.
-	displaced(c *incremental.Node, k object.Key, index int, b *binding) condition.Problem
+	// displaced returns a problem if other routes keep the binding from being served.
+	displaced(c *incremental.Node, k object.Key, b *binding) condition.Problem
 	// publish adds the binding to its route tables.
 	publish(c *incremental.Node, k object.Key, b *binding)
 }

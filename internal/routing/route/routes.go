@@ -155,7 +155,7 @@ func (b *binding) withdraw() { b.Hosts, b.Ports = nil, nil }
 func New(s *incremental.Graph, c Config) *Routes {
 	r := &Routes{config: c}
 	r.compiled = incremental.NewCollection(s, r.attach)
-	r.gateways = newGatewayParents(s, r)
+	r.gateways = newGatewayParents(r)
 	r.layer4 = newLayer4Parents(s, r.gateways)
 	r.ingresses = ingressParents{r.gateways}
 	if c.Mesh != nil {
@@ -218,7 +218,7 @@ func (r *Routes) admit(c *incremental.Node, k object.Key) route {
 		b := &out.Parents[i]
 		parents := r.parentKind(b)
 		// A route without a valid rule needs admission too: its matches return errors.
-		if problem := parents.displaced(c, k, i, b); !problem.IsZero() {
+		if problem := parents.displaced(c, k, b); !problem.IsZero() {
 			out.Parents = slices.Clone(out.Parents) // the compiled route is immutable
 			b = &out.Parents[i]
 			b.Rejected = cmp.Or(b.Rejected, problem)

@@ -136,7 +136,7 @@ func (p *serviceParents) computeWinner(c *incremental.Node, at callerPort) objec
 	return winner.Kind
 }
 
-func (p *serviceParents) displaced(c *incremental.Node, k object.Key, _ int, b *binding) condition.Problem {
+func (p *serviceParents) displaced(c *incremental.Node, k object.Key, b *binding) condition.Problem {
 	if len(b.Ports) == 0 {
 		return condition.Problem{}
 	}

@@ -30,7 +30,7 @@ const (
 	// ReasonQuotaExceeded means that the route exceeds its namespace's quota on shared proxies, or
 	// on the mesh's proxies.
 	ReasonQuotaExceeded gatewayv1.RouteConditionReason = "TooMuchForSharedProxies"
-	// ReasonHostnameConflict means that a route of another kind has an overlapping hostname.
+	// ReasonHostnameConflict is set only by releases up to 0.3, if a route of another kind has an overlapping hostname.
 	ReasonHostnameConflict gatewayv1.RouteConditionReason = "HostnameConflict"
 	// ReasonConflicted means that a route of another kind has the same Service port. GEP-1294 names it.
 	ReasonConflicted gatewayv1.RouteConditionReason = "Conflicted"

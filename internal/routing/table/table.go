@@ -123,9 +123,7 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 		for i := range from.Matches {
 			m := &from.Matches[i]
 			matches = append(matches, hostMatch{PackedMatch: m, own: hostname.BestMatch(m.Hostnames, k.Host)})
-			r := m.Route()
-			out.Final = out.Final || r.MatchesEverything()
-			for _, p := range r.Policies {
+			for _, p := range m.Route().Policies {
 				if !p.Inline {
 					out.Origin = append(out.Origin, p.Policy)
 				}
@@ -137,8 +135,13 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 	}
 	slices.SortFunc(out.Origin, object.Key.Compare)
 	out.Origin = slices.Compact(out.Origin)
-	slices.SortFunc(matches, hostMatch.compare)
+	if mixesKinds(out.Origin) {
+		mergeKinds(matches)
+	} else {
+		slices.SortFunc(matches, hostMatch.compare)
+	}
 	for _, m := range matches {
+		out.Final = out.Final || m.Route().MatchesEverything()
 		out.Routes = append(out.Routes, m.PackedMatch)
 		out.Footprint += m.Footprint
 	}

@@ -79,8 +79,8 @@ func routes() []Code {
 		},
 		{
 			ID: "AET2010", Severity: Error, Title: "an HTTPRoute and a GRPCRoute share a hostname on a listener",
-			Meaning: "Routes of different kinds cannot have overlapping hostnames on one listener. The older route wins, then the first by namespace and name, then the HTTPRoute. The other route serves none of its hostnames through that parentRef. Manifest files have no creation time, so the winner in a running installation can differ.",
-			Fix:     "Use separate hostnames, or attach the routes to separate listeners with sectionName. To serve HTTP and gRPC on one hostname and listener, use an HTTPRoute for both.",
+			Meaning: "Releases up to 0.3 reject the newer of the two routes. Later releases serve both, and do not report this code.",
+			Fix:     "Upgrade Aether, or use separate hostnames or listeners.",
 			From:    []Condition{{route, accepted, "HostnameConflict"}},
 		},
 		{

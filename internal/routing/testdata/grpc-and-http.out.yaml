@@ -1,19 +1,22 @@
 ---
 statuses:
-  GRPCRoute/shop/loses-on-one-listener:
+  GRPCRoute/shop/on-two-listeners:
     live:
+      - "parent 0 in SharedPool: ScopedRouteConfiguration shop/web/80|*"
       - "parent 1 in SharedPool: ScopedRouteConfiguration shop/web/81|*"
     parents:
       "0 to web/http":
-        - "Accepted=False HostnameConflict: hostname \"a.test\" on listener http overlaps with HTTPRoute/shop/oldest, which takes precedence; use a different hostname, or select a different listener with sectionName"
+        - "Accepted=True"
         - "ResolvedRefs=True"
       "1 to web/grpc":
         - "Accepted=True"
         - "ResolvedRefs=True"
   GRPCRoute/shop/tie:
+    live:
+      - "parent 0 in SharedPool: ScopedRouteConfiguration shop/web/80|*"
     parents:
       "0 to web/http":
-        - "Accepted=False HostnameConflict: hostname \"tie.test\" on listener http overlaps with HTTPRoute/shop/tie, which takes precedence; use a different hostname, or select a different listener with sectionName"
+        - "Accepted=True"
         - "ResolvedRefs=True"
   GRPCRoute/shop/wildcard:
     live:
@@ -39,7 +42,7 @@ statuses:
         supportedKinds:
           - "GRPCRoute"
       http:
-        attachedRoutes: 5
+        attachedRoutes: 8
         conditions:
           - "Accepted=True"
           - "Programmed=Unknown"
@@ -55,11 +58,6 @@ statuses:
       - "Accepted=True"
       - "SupportedVersion=True"
   HTTPRoute/other/under-the-wildcard:
-    parents:
-      "0 to web/http":
-        - "Accepted=False HostnameConflict: hostname \"x.rpc.test\" on listener http overlaps with a route of kind GRPCRoute in another namespace, which takes precedence; use a different hostname, or select a different listener with sectionName"
-        - "ResolvedRefs=True"
-  HTTPRoute/shop/after-the-loser:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration shop/web/80|*"
     parents:
@@ -67,6 +65,13 @@ statuses:
         - "Accepted=True"
         - "ResolvedRefs=True"
   HTTPRoute/shop/default:
+    live:
+      - "parent 0 in SharedPool: ScopedRouteConfiguration shop/web/80|*"
+    parents:
+      "0 to web/http":
+        - "Accepted=True"
+        - "ResolvedRefs=True"
+  HTTPRoute/shop/newest:
     live:
       - "parent 0 in SharedPool: ScopedRouteConfiguration shop/web/80|*"
     parents:
@@ -109,13 +114,18 @@ worlds:
         "*.rpc.test":
           - "grpc:shop/wildcard/0/0: prefix / -> 503"
         a.test:
+          - "grpc:shop/on-two-listeners/0/0: prefix /, content-type=application/grpc -> 503"
           - "shop/oldest/0/0: prefix / -> 500"
         b.test:
-          - "shop/after-the-loser/0/0: prefix / -> 500"
+          - "grpc:shop/on-two-listeners/0/0: prefix /, content-type=application/grpc -> 503"
+          - "shop/newest/0/0: prefix / -> 500"
         tie.test:
+          - "grpc:shop/tie/0/0: prefix /, content-type=application/grpc -> 503"
           - "shop/tie/0/0: prefix / -> 500"
+        x.rpc.test:
+          - "other/under-the-wildcard/0/0: prefix / -> 500"
       "shop/web/81|*":
         a.test:
-          - "grpc:shop/loses-on-one-listener/0/0: prefix / -> 503"
+          - "grpc:shop/on-two-listeners/0/0: prefix / -> 503"
         b.test:
-          - "grpc:shop/loses-on-one-listener/0/0: prefix / -> 503"
+          - "grpc:shop/on-two-listeners/0/0: prefix / -> 503"

@@ -1,4 +1,4 @@
-# An HTTPRoute and a GRPCRoute cannot share a hostname on a listener. A rejected route displaces no other route.
+# An HTTPRoute and a GRPCRoute can share a hostname on a listener, whichever is older.
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -32,7 +32,7 @@ spec:
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: GRPCRoute
-metadata: {namespace: shop, name: loses-on-one-listener, creationTimestamp: "2026-01-02T00:00:00Z"}
+metadata: {namespace: shop, name: on-two-listeners, creationTimestamp: "2026-01-02T00:00:00Z"}
 spec:
   parentRefs: [{namespace: shop, name: web, sectionName: http}, {namespace: shop, name: web, sectionName: grpc}]
   hostnames: [a.test, b.test]
@@ -40,7 +40,7 @@ spec:
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
-metadata: {namespace: shop, name: after-the-loser, creationTimestamp: "2026-01-03T00:00:00Z"}
+metadata: {namespace: shop, name: newest, creationTimestamp: "2026-01-03T00:00:00Z"}
 spec:
   parentRefs: [{namespace: shop, name: web, sectionName: http}]
   hostnames: [b.test]
