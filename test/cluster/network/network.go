@@ -77,6 +77,9 @@ func Create(ctx context.Context, owner string, families ...Family) error {
 			return err
 		}
 	}
+	if err := allowBridge(ctx); err != nil {
+		return err
+	}
 	commands := [][]string{{"link", "set", Bridge, "alias", owner}, {"link", "set", Bridge, "up"}}
 	for _, f := range families {
 		commands = append(commands, f.assign(f.Host, Bridge), f.route(f.Services, 1, Bridge))
@@ -151,6 +154,7 @@ func Remove(ctx context.Context, owner string) error {
 			_ = run(ctx, "ip", "link", "delete", n.veth()) // may already be gone with its peer
 		}
 	}
+	removeBridgeRule(ctx)
 	return run(ctx, "ip", "link", "delete", Bridge)
 }
 

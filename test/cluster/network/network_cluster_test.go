@@ -82,3 +82,10 @@ func TestConnectivityAndCleanup(t *testing.T) {
 		t.Errorf("host network after Remove:\n%s\nbefore Create:\n%s", now, before)
 	}
 }
+
+func TestAHostThatDropsForwardedPackets(t *testing.T) {
+	const script = `iptables -P FORWARD DROP && "$0" -test.run=ConnectivityAndCleanup -test.timeout=2m && iptables -S FORWARD`
+	if got := command(t, "../../../tools/make/isolated.sh", "sh", "-c", script, os.Args[0]); strings.Contains(got, network.Bridge) {
+		t.Errorf("a rule remains:\n%s", got)
+	}
+}
