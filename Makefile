@@ -79,10 +79,10 @@ demo-mesh: cluster-up ## show the mesh on the test cluster: encryption, a canary
 
 .PHONY: e2e
 e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
-	@$(STAGES) e2e-programs -- 'installed-test upgrade-test' 'lint-console apiserver-test chart-test'
+	@$(STAGES) e2e-programs -- 'installed-test upgrade-test' 'lint-console apiserver-test chart-test short-kernel-test'
 
 .PHONY: e2e-programs
-e2e-programs: component-programs cluster-programs cluster-packages console-tools
+e2e-programs: component-programs cluster-programs cluster-packages console-tools kernel-programs
 
 .PHONY: lint
 lint: $(EMBEDDED) $(TOOLS) ## run gofumpt, vet and the linters in .golangci.yml

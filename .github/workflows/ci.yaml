@@ -49,7 +49,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [cluster-self-test, apiserver-test, upgrade-test, installed-test, chart-test, kernel-test]
+        target: [cluster-self-test, apiserver-test, upgrade-test, installed-test, chart-test, short-kernel-test]
     uses: ./.github/workflows/cluster.yaml
     with:
       target: ${{ matrix.target }}

@@ -2,7 +2,7 @@
 
 .PHONY: e2e-full
 e2e-full: ## run e2e and all long scenarios, which test/cluster/README.md lists (takes hours)
-	@$(STAGES) e2e-full-programs -- 'cluster-self-test e2e long-lanes chaos-floods'
+	@$(STAGES) e2e-full-programs -- 'cluster-self-test e2e long-lanes kernel-test chaos-floods'
 
 # Builds before tests compete for the CPU, and downloads for the isolated lane. e2e gets the conformance suite.
 .PHONY: e2e-full-programs

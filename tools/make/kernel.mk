@@ -2,16 +2,19 @@
 
 KERNELS ?= 6.1 6.12
 GUEST   := .build/cluster-tools/guest
+FLOOD   := TestLongSlowTransfersAreShed
 ifeq ($(strip $(KERNELS)),)
 $(error KERNELS must name a kernel series, such as 6.1)
 endif
 
 # $(call in-guest,package,patterns) runs a package's tests in a new guest, whose kernel is the stem of the target.
 # Each pattern must match the whole name of a test that passes.
-in-guest = $(CLUSTER_TEST) -tags cluster,component -exec "'$(CURDIR)/$(GUEST)' -kernel $* -tests '$(strip $(2))'" $(TESTFLAGS) $(1)
+in-guest = $(CLUSTER_TEST) -tags cluster,component,long -timeout 60m \
+  -exec "'$(CURDIR)/$(GUEST)' -kernel $* -timeout 60m -tests '$(strip $(2))'" $(TESTFLAGS) $(1)
 
 .PHONY: kernel-test
-kernel-test: guest-self-test $(addprefix kernel-test-,$(KERNELS)) ## run the tests that depend on the kernel under qemu (KERNELS=6.1)
+kernel-test: guest-self-test ## run the tests that depend on the kernel under qemu (KERNELS=6.1)
+	@$(STAGES) $(addprefix kernel-test-,$(KERNELS))
 
 .PHONY: short-kernel-test
 short-kernel-test: short-kernel-test-6.1 ## e2e stage: run a part of kernel-test on Linux 6.1
@@ -22,12 +25,15 @@ short-kernel-test-%: kernel-programs
 	  TestEnvoyMayChooseThePortOfAPlaintextConnection TestDeletionWaitsForPlaintextConnectionsWithAChangedPort)
 	$(call in-guest,./test/component/mesh,TestOnlyStreamsToALostPeerAreClosed)
 	$(call in-guest,./test/kernel,TestNodeEnforcesAMemoryLimit)
+	$(call in-guest,./test/e2e/overload,TestKernelMemoryOfADownload $(FLOOD)/HTTP1_downloads)
 
 # A test of the shared sets is also named, so that a skip fails.
-kernel-test-%: kernel-programs
+kernel-test-%:
 	$(call in-guest,./internal/mesh/capture,Test.* TestSharedSetsServeAllPods)
 	$(call in-guest,./test/component/mesh,TestOnlyStreamsToALostPeerAreClosed TestAPodWithReversePathFilteringAndASmallMTU)
-	$(call in-guest,./test/component/agent,$(addprefix TestNoisyPodLosesOnlyItsOwnConnections/,idle_connections stalled_TCP_streams))
+	$(call in-guest,./test/component/agent,TestNoisyPodLosesOnlyItsOwnConnections/idle_connections TestKernelMemoryOfADownload)
+	$(call in-guest,./test/component/agent,$(FLOOD)/HTTP1_downloads $(FLOOD)/HTTP1_uploads)
+	$(call in-guest,./test/e2e/overload,TestKernelMemoryOfADownload $(FLOOD))
 	$(call in-guest,./test/cluster/machine,Test.*)
 	$(call in-guest,./test/kernel,Test.*)
 
