@@ -77,9 +77,10 @@ demo-mesh: cluster-up ## show the mesh on the test cluster: encryption, a canary
 	@$(GO) build -o .build/demo-mesh ./test/demo/mesh
 	@.build/demo-mesh
 
+# The guest uses one core, which leaves the other to the conformance test that needs 500 responses in 5 s.
 .PHONY: e2e
 e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
-	@$(STAGES) e2e-programs -- 'installed-test upgrade-test' 'lint-console apiserver-test chart-test short-kernel-test'
+	@$(STAGES) e2e-programs -- 'installed-test upgrade-test' 'lint-console short-kernel-test apiserver-test chart-test'
 
 .PHONY: e2e-programs
 e2e-programs: component-programs cluster-programs cluster-packages console-tools kernel-programs

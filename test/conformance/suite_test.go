@@ -38,9 +38,9 @@ func TestConformance(t *testing.T) {
 	options.Implementation = confv1.Implementation{
 		Organization: "aether",
 		Project:      "aether",
-		URL:          "https://aether.io/aether",
+		URL:          "https://aether.invalid",
 		Version:      options.Implementation.Version,
-		Contact:      []string{"https://aether.io/aether"},
+		Contact:      []string{"https://aether.invalid"},
 	}
 	options.Hook = func(t *testing.T, test suite.ConformanceTest, s *suite.ConformanceTestSuite) {
 		if slices.Contains(test.Features, features.SupportMesh) && !t.Skipped() {
