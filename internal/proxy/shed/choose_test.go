@@ -30,22 +30,27 @@ func TestOrderOfShedding(t *testing.T) {
 		pooled     = socket{Cookie: 8, Received: mib, Sent: kib, SentAgo: 1000, ReceivedAgo: 900}
 		blocked    = socket{Cookie: 9, Memory: 20 * kib, Unsent: 16 * kib, Sent: 2 * mib, SentAgo: 900, ReceivedAgo: 1000}
 		itsClient  = socket{Cookie: 10, Port: port, Memory: 4 * mib, Unread: 4 * mib, Received: 6 * mib, SentAgo: 1000, ReceivedAgo: 900}
+		unbounded  = socket{Cookie: 11, Memory: 6 * mib, Unread: 6 * mib, Received: 7 * mib, SentAgo: 1000, ReceivedAgo: 900}
+		abandoned  = socket{Cookie: 12, Port: port, Memory: 70 * kib, Unsent: 64 * kib, Sent: mib, SentAgo: 9000, ReceivedAgo: 9900}
 	)
 	for name, tt := range map[string]struct {
 		sockets []socket
 		amount  int64
 		want    []socket
 	}{
-		"nothing without an excess":                   {[]socket{paused, upload}, 0, nil},
-		"the client's end frees the backend's too":    {[]socket{itsBackend, paused}, 500 * kib, []socket{paused}},
-		"the backend's end of a paused HTTP/2 stream": {[]socket{fast, itsBackend}, 1, []socket{itsBackend}},
-		"a paused download before a larger fast one":  {[]socket{fast, itsBackend, paused}, 1, []socket{paused}},
-		"a large upload before a small one":           {[]socket{form, upload}, 1, []socket{upload}},
-		"the backend's end of a blocked upload":       {[]socket{itsClient, blocked}, 5 * mib, []socket{blocked}},
-		"never those that hold nothing":               {[]socket{answered, longPoll, pooled}, 100 * mib, nil},
+		"nothing without an excess":                    {[]socket{paused, upload}, 0, nil},
+		"the client's end frees the backend's too":     {[]socket{itsBackend, paused}, 500 * kib, []socket{paused}},
+		"Envoy resets paused HTTP/2 streams itself":    {[]socket{itsBackend, itsBackend}, mib, nil},
+		"unless their backends' sockets hold too much": {[]socket{unbounded, form}, mib, []socket{form, unbounded}},
+		"a large backend socket ends with its client":  {[]socket{unbounded, paused}, 100 * mib, []socket{paused}},
+		"the longest pause first":                      {[]socket{paused, abandoned}, 1, []socket{abandoned}},
+		"a paused download before a larger fast one":   {[]socket{fast, itsBackend, itsBackend, paused}, 1, []socket{paused}},
+		"a large upload before a small one":            {[]socket{form, upload}, 1, []socket{upload}},
+		"the backend's end of a blocked upload":        {[]socket{itsClient, blocked}, 5 * mib, []socket{blocked}},
+		"never those that hold nothing":                {[]socket{answered, longPoll, pooled}, 100 * mib, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := choose(weigh(tt.sockets, uploads{}.next(listOf(tt.sockets...))), tt.amount)
+			got := choose(weigh(tt.sockets, uploads{}.next(listOf(tt.sockets...)), mib), tt.amount)
 			if !slices.Equal(got, tt.want) {
 				t.Errorf("got %+v, want %+v", got, tt.want)
 			}
@@ -71,6 +76,16 @@ func TestUploadOnAReusedConnection(t *testing.T) {
 		u = u.next(listOf(step.socket))
 		if got := u.heap(&step.socket); got != step.want {
 			t.Errorf("%s: got %d bytes, want %d", step.name, got, step.want)
+		}
+	}
+}
+
+func TestStreamsInOneDirectionDoNotCountTheHeapOfOthers(t *testing.T) {
+	const idle = 2000
+	streams := slices.Repeat([]socket{{Port: port, Received: mib, SentAgo: 10}}, 80)
+	for heap, want := range map[int64]int{48 * mib: 0, 130 * mib: len(streams)} {
+		if got := fitToHeap(weigh(streams, uploads{}.next(listOf(streams...)), 0), heap, idle); len(got) != want {
+			t.Errorf("with a heap of %d MiB, %d may be closed, want %d", heap/mib, len(got), want)
 		}
 	}
 }

@@ -18,8 +18,12 @@ import (
 const (
 	// shareFactor gives the connections two thirds of the memory that Envoy has to spare.
 	shareFactor = 2
-	refresh     = 10 * time.Second
-	warnEvery   = time.Minute
+	// streamDivisor gives the part of the memory for the socket buffers of stalled HTTP/2 downloads. With default
+	// settings, they fill the heap first.
+	streamDivisor = 4
+
+	refresh   = 10 * time.Second
+	warnEvery = time.Minute
 )
 
 // Config configures a Shedder. All fields are required.
@@ -78,7 +82,8 @@ func (s *Shedder) relieve(ctx context.Context, u pressure.Usage) (pressure.Usage
 		return u, err
 	}
 	s.uploads = s.uploads.next(list)
-	candidates := weigh(list.Sockets, s.uploads)
+	candidates := weigh(list.Sockets, s.uploads, s.limits.Memory/streamDivisor)
+	candidates = fitToHeap(candidates, u.Heap, list.Count)
 	u.Kernel = list.Memory + list.Count*pressure.SocketSize
 	u.Heaviest = total(candidates, u.Heap)
 

@@ -17,13 +17,13 @@ func closeInKernel(sockets []socket) (closed int, err error) {
 		byPod[sockets[i].pod] = append(byPod[sockets[i].pod], sockets[i].Socket)
 	}
 	for pod, list := range byPod {
-		n, err := sockdiag.Close(pod.Netns, list)
+		n, closeErr := sockdiag.Close(pod.Netns, list)
 		closed += n
-		if err != nil && !errors.Is(err, netns.ErrGone) {
-			return closed, err
+		if closeErr != nil && !errors.Is(closeErr, netns.ErrGone) {
+			err = closeErr
 		}
 	}
-	return closed, nil
+	return closed, err
 }
 
 // closeInEnvoy replaces closeInKernel on a kernel without CONFIG_INET_DIAG_DESTROY. Envoy lists only the sockets that
