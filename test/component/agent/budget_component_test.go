@@ -3,7 +3,9 @@
 package agent_test
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +13,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
@@ -81,4 +84,22 @@ func TestNoisyPodLosesOnlyItsOwnConnections(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The last good configuration of an earlier release also has other socket options.
+func TestARunningEnvoyGetsAnotherReceiveBuffer(t *testing.T) {
+	r, _ := newNoisyRig(t, func(n *node) { n.config.ReceiveBufferKiB = 0 })
+	r.await(t, "a request", r.meshed)
+	r.stopAgent()
+	r.config.ReceiveBufferKiB = 200
+	r.startAgent()
+	admin := envoyadmin.New(r.config.AdminSocket)
+	defer admin.Close()
+	r.await(t, "listeners with the new buffer", func() error {
+		var active json.RawMessage
+		err := admin.GetJSON(t.Context(), "/config_dump?resource=dynamic_listeners&mask=active_state", &active)
+		return errors.Join(err, expect(bytes.Contains(active, []byte(`"102400"`)), true))
+	})
+	r.awaitHealth(t, health.Ready, "")
+	r.await(t, "a request", r.meshed)
 }

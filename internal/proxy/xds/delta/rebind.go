@@ -3,6 +3,7 @@ package delta
 import (
 	"slices"
 
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	"google.golang.org/protobuf/proto"
 
@@ -10,7 +11,7 @@ import (
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
-// closeSocketsFirst splits a batch of listeners that changes the TCP keepalive of a bound port. Envoy
+// closeSocketsFirst splits a batch of listeners that changes the socket options of a bound port. Envoy
 // needs a new socket for that, and cannot bind it while the old one is open. The returned batch only
 // removes the old listeners, whose connections drain. The items are queued again and follow its ACK.
 func (s *state) closeSocketsFirst(t *batch) *batch {
@@ -36,11 +37,17 @@ func (s *state) closeSocketsFirst(t *batch) *batch {
 	return &batch{removed: closing}
 }
 
-// needsNewSocket reports whether next binds the ports of old with different keepalive settings.
+// needsNewSocket reports whether next binds the ports of old with different keepalive settings or socket options.
 func needsNewSocket(old, next *resource.Resource) bool {
 	var a, b listenerv3.Listener
 	if old == nil || proto.Unmarshal(old.Payload, &a) != nil || proto.Unmarshal(next.Payload, &b) != nil {
 		return false
+	}
+	sameOptions := slices.EqualFunc(a.GetSocketOptions(), b.GetSocketOptions(), func(x, y *corev3.SocketOption) bool {
+		return proto.Equal(x, y)
+	})
+	if !sameOptions && proto.Equal(a.GetAddress(), b.GetAddress()) {
+		return true
 	}
 	return !proto.Equal(a.GetTcpKeepalive(), b.GetTcpKeepalive()) && slices.Equal(kind.PortsOf(old), kind.PortsOf(next))
 }
