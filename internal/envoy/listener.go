@@ -3,19 +3,15 @@ package envoy
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
-	"strings"
 	"time"
 
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	inspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/tls_inspector/v3"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/check"
-	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -33,64 +29,13 @@ type Listener struct {
 	Origin        []object.Key
 }
 
-// Chain is a filter chain. It serves one route table on the connections that it matches.
-type Chain struct {
-	Name      string   // the route table's name: <ns>/<gateway>/<port> for HTTP, <ns>/<gateway>/<section> for HTTPS
-	SNI       []string // server names, exact or "*.x"; empty matches all; requires Secrets
-	Secrets   []string // SDS names of the certificates; empty means plain HTTP
-	PerHost   bool     // use one scope per host plus a fallback scope, instead of a single scope
-	AccessLog string   // path of the JSON Lines access log; empty disables it
-	Collector bool     // export access logs and traces to the Collector
-
-	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
-	Port        uint32 // port that clients connect to, used for X-Forwarded-Port
-	HTTP        hcm.Settings
-	AltSvc      bool // advertise HTTP/3; requires a [QUICListener] with the same chain
-
-	MinTLS13 bool // require TLS 1.3; otherwise the minimum is TLS 1.2
-	Clients  ClientCertificates
-	Groups   []CertificateGroup
-	Verified []hcm.VerifiedHost // the hosts whose requests need a connection with their own Clients
-}
-
-// CertificateGroup assigns certificates to some of a chain's server names. Envoy ignores the case of
-// SNI when it selects a filter chain, but not when it selects a certificate: a name with capitals gets
-// the chain's first one. Each group therefore becomes a copy of the chain with its own certificates.
-type CertificateGroup struct {
-	SNI     []string
-	Secrets []string           // the first covers every name in SNI, and is not the first of another group without Clients
-	Clients ClientCertificates // replaces the chain's, unless it is zero
-
-	// Own names the copy after its server name, so that several groups can have the same Secrets.
-	Own     bool
-	Headers []hcm.CertificateHeader // set in addition to those of the chain
-}
-
-// variants returns each chain, followed by a copy for each of its certificate groups.
+// variants returns the [Chain.variants] of all chains.
 func (l Listener) variants() []chainVariant {
 	var list []chainVariant
 	for _, c := range l.Chains {
-		list = append(list, chainVariant{Chain: c})
-		for _, g := range c.Groups {
-			v := chainVariant{c, "|" + strings.Join(g.Secrets, ","), g.Own}
-			v.SNI, v.Secrets = g.SNI, g.Secrets
-			if g.Clients != (ClientCertificates{}) {
-				v.Clients, v.suffix = g.Clients, "|clients|"+g.SNI[0]
-			}
-			if g.Own {
-				v.suffix, v.HTTP.CertificateHeaders = "|host|"+g.SNI[0], slices.Concat(c.HTTP.CertificateHeaders, g.Headers)
-			}
-			list = append(list, v)
-		}
+		list = append(list, c.variants()...)
 	}
 	return list
-}
-
-// chainVariant is a chain, or its copy for one certificate group.
-type chainVariant struct {
-	Chain
-	suffix string // appended to the chain's name
-	own    bool   // see [CertificateGroup.Own]
 }
 
 const (
@@ -147,67 +92,6 @@ func (l Listener) check() error {
 	return nil
 }
 
-func (c Chain) check() error {
-	if err := check.Table(c.Name); err != nil {
-		return within("name", err)
-	}
-	if len(c.SNI) > 0 && len(c.Secrets) == 0 {
-		return invalid("server names", "a certificate is required")
-	}
-	for _, name := range c.SNI {
-		if name == anyHost {
-			return invalid("server names", "use an empty list instead of * to match all names")
-		}
-		if err := check.Host(name); err != nil {
-			return within(fmt.Sprintf("server name %q", name), err)
-		}
-	}
-	for _, name := range c.Secrets {
-		if err := check.Name(name); err != nil {
-			return within("secret", err)
-		}
-	}
-	if len(c.Secrets) == 0 && (c.Clients != ClientCertificates{} || c.MinTLS13) {
-		return invalid("TLS", "a certificate is required")
-	}
-	if c.Clients.Trust != "" {
-		if err := check.Name(c.Clients.Trust); err != nil {
-			return within("trust", err)
-		}
-	} else if c.Clients.Optional {
-		return invalid("trust", "CA certificates are required for optional client verification")
-	}
-	for _, h := range c.Verified {
-		if err := check.Host(h.Host); err != nil {
-			return within(fmt.Sprintf("GatewayParameters clients.tls.clientCertificates: hostname %q", h.Host), err)
-		}
-	}
-	if c.Port > math.MaxUint16 {
-		return invalid("port", "%d is not a valid port", c.Port)
-	}
-	if strings.ContainsAny(c.AccessLog, "\x00\r\n") {
-		return invalid("access log", "path must not contain a line break or NUL")
-	}
-	return within("HTTP settings", c.HTTP.Validate())
-}
-
-// The results of matches for chains without server names.
-const (
-	plainConnections = "plain connections"
-	everyServerName  = "every server name"
-)
-
-// matches describes the connections that the chain matches. Each entry must be unique within a listener.
-func (c Chain) matches() []string {
-	switch {
-	case len(c.Secrets) == 0:
-		return []string{plainConnections}
-	case len(c.SNI) == 0:
-		return []string{everyServerName}
-	}
-	return c.SNI
-}
-
 // Resource validates and encodes the listener.
 func (l Listener) Resource() (*resource.Resource, error) {
 	if err := l.Validate(); err != nil {
@@ -229,19 +113,25 @@ func (l Listener) Resource() (*resource.Resource, error) {
 	for _, c := range l.Chains {
 		tls = tls || len(c.Secrets) > 0
 	}
+	err := cmp.Or(l.addChains(m, tls), l.addListenerFilters(m, tls), l.addStreams(m))
+	if err != nil {
+		return nil, withOrigin(l.Origin, within("listener "+l.Name, err))
+	}
+	return encode(l.Name, m, l.Origin)
+}
+
+// addChains adds the filter chains that serve HTTP.
+func (l Listener) addChains(m *listenerv3.Listener, tls bool) error {
 	for _, c := range l.variants() {
 		for _, peers := range l.ProxyProtocol.httpPeerGroups(c.HTTP.Proxies) {
 			chain, err := c.encode(tls, peers)
 			if err != nil {
-				return nil, withOrigin(l.Origin, within("listener "+l.Name+": chain "+c.Name, err))
+				return within("chain "+c.Name, err)
 			}
 			m.FilterChains = append(m.FilterChains, chain)
 		}
 	}
-	if err := cmp.Or(l.addListenerFilters(m, tls), l.addStreams(m)); err != nil {
-		return nil, withOrigin(l.Origin, within("listener "+l.Name, err))
-	}
-	return encode(l.Name, m, l.Origin)
+	return l.addAnchor(m)
 }
 
 // addListenerFilters adds the PROXY protocol and TLS inspector listener filters, if needed.
@@ -267,48 +157,4 @@ func (l Listener) addListenerFilters(m *listenerv3.Listener, tls bool) error {
 		m.ListenerFiltersTimeout = durationpb.New(handshakeTimeout)
 	}
 	return nil
-}
-
-func (c Chain) connectionManager(peers peerGroup) hcm.Config {
-	return hcm.Config{
-		Table:       c.Name,
-		PerHost:     c.PerHost,
-		AccessLog:   c.AccessLog,
-		Collector:   c.Collector,
-		TrustedHops: c.TrustedHops,
-		Port:        c.Port,
-		AltSvc:      c.AltSvc,
-		Settings:    c.HTTP,
-		Direct:      peers.direct,
-		Untrusted:   peers.untrusted,
-		Certificates: hcm.Certificates{
-			Plain: len(c.Secrets) == 0, Requested: c.Clients.Trust != "", Unverified: c.Clients.Optional, Host: c.Clients.Host, Hosts: c.Verified,
-			Label: c.Clients.Label,
-		},
-	}
-}
-
-// encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
-// inspector, so a plaintext chain can match on the transport protocol.
-func (c chainVariant) encode(inspected bool, peers peerGroup) (*listenerv3.FilterChain, error) {
-	manager := c.connectionManager(peers)
-	manager.OneOfMany = c.own
-	http, err := manager.Filter()
-	if err != nil {
-		return nil, err
-	}
-	m := &listenerv3.FilterChain{Name: c.Name + c.suffix + peers.suffix, Filters: []*listenerv3.Filter{http}}
-	match := &listenerv3.FilterChainMatch{DirectSourcePrefixRanges: wire.Ranges(peers.cidrs), SourcePrefixRanges: wire.Ranges(peers.sources)}
-	switch {
-	case len(c.Secrets) > 0:
-		match.TransportProtocol, match.ServerNames = "tls", c.SNI
-		m.TransportSocketConnectTimeout = durationpb.New(handshakeTimeout)
-		m.TransportSocket, err = c.transportSocket("h2", "http/1.1")
-	case inspected:
-		match.TransportProtocol = "raw_buffer"
-	}
-	if !proto.Equal(match, &listenerv3.FilterChainMatch{}) {
-		m.FilterChainMatch = match
-	}
-	return m, err
 }

@@ -54,10 +54,8 @@ func (q QUICListener) Resource() (*resource.Resource, error) {
 	}
 	m.GetAddress().GetSocketAddress().Protocol = corev3.SocketAddress_UDP
 	var packer wire.Packer
-	for _, c := range l.variants() {
-		for _, peers := range l.ProxyProtocol.httpPeerGroups(c.HTTP.Proxies) {
-			m.FilterChains = append(m.FilterChains, q.chain(&packer, c, peers))
-		}
+	for _, c := range q.Chains {
+		m.FilterChains = append(m.FilterChains, q.chains(&packer, c)...)
 	}
 	if err := packer.Err(); err != nil {
 		return nil, withOrigin(q.Origin, within("listener "+q.Name, err))
@@ -65,11 +63,27 @@ func (q QUICListener) Resource() (*resource.Resource, error) {
 	return encode(q.Name, m, q.Origin)
 }
 
-func (q QUICListener) chain(p *wire.Packer, c chainVariant, peers peerGroup) *listenerv3.FilterChain {
-	config := c.connectionManager(peers)
-	config.QUIC = true
-	http, err := config.Filter()
-	p.Check(err)
+// chains encodes the variants of a chain. Envoy does not support ECDS for QUIC, so each has an inline connection manager,
+// and none follows the table's [Layout].
+func (q QUICListener) chains(p *wire.Packer, c Chain) (list []*listenerv3.FilterChain) {
+	managers := map[managerKey]*listenerv3.Filter{}
+	for _, v := range c.variants() {
+		for _, peers := range (ProxyProtocol{}).httpPeerGroups(c.HTTP.Proxies) {
+			key := v.managerKey(peers)
+			if managers[key] == nil {
+				config := v.connectionManager(peers)
+				config.QUIC, config.FollowsLayout = true, false
+				manager, err := config.Filter()
+				p.Check(err)
+				managers[key] = manager
+			}
+			list = append(list, q.chain(p, v, peers, managers[key]))
+		}
+	}
+	return list
+}
+
+func (q QUICListener) chain(p *wire.Packer, c chainVariant, peers peerGroup, http *listenerv3.Filter) *listenerv3.FilterChain {
 	m := &listenerv3.FilterChain{
 		Name:             c.Name + c.suffix + peers.suffix,
 		FilterChainMatch: &listenerv3.FilterChainMatch{ServerNames: c.SNI, SourcePrefixRanges: wire.Ranges(peers.sources)},

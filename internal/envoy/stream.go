@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/set_filter_state/v3"
@@ -106,9 +105,7 @@ func (s StreamChain) encode(p *wire.Packer, peers peerGroup) *listenerv3.FilterC
 		p.Filter("envoy.filters.network.set_filter_state", &statev3.Config{
 			OnNewConnection: []*valuev3.FilterStateValue{wire.FilterState(hcm.StreamClientKey, "envoy.string", client)},
 		}),
-		{Name: s.Proxy, ConfigType: &listenerv3.Filter_ConfigDiscovery{ConfigDiscovery: &corev3.ExtensionConfigSource{
-			ConfigSource: wire.ADS(proxyWait), TypeUrls: []string{tcpProxyType},
-		}}},
+		discovered(s.Proxy, tcpProxyType, proxyWait),
 	}
 	if len(s.Secrets) > 0 {
 		socket, err := s.termination().transportSocket()

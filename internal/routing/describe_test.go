@@ -45,6 +45,9 @@ func (r *replica) describe() string {
 			if scoped[kind] == nil {
 				scoped[kind] = map[string]any{}
 			}
+			if envoy.ServesHTTP(name) {
+				name, _, _ = strings.Cut(name, "|") // omit the hash
+			}
 			scoped[kind].(map[string]any)[name] = describeResource(res)
 		}
 		resources[s.String()] = scoped
@@ -214,6 +217,9 @@ func describeResource(r *resource.Resource) any {
 	case envoy.FilterType:
 		var m corev3.TypedExtensionConfig
 		decode(&m)
+		if envoy.ServesHTTP(m.GetName()) {
+			return describeHTTPFilter(r, &m)
+		}
 		return describeTCPProxy(&m)
 	case envoy.ClusterType:
 		var m clusterv3.Cluster
@@ -314,10 +320,22 @@ func describeStream(c *listenerv3.FilterChain) string {
 	switch {
 	case last.GetConfigDiscovery() == nil:
 		return ""
+	case envoy.ServesHTTP(last.GetName()):
+		return ", discovers its manager"
 	case c.GetTransportSocket() != nil:
 		return ", decrypts for " + last.GetName()
 	}
 	return ", forwards to " + last.GetName()
+}
+
+func describeHTTPFilter(r *resource.Resource, m *corev3.TypedExtensionConfig) string {
+	switch {
+	case !strings.HasPrefix(m.GetName(), "layout:"):
+		return originOf(r)
+	case len(m.GetTypedConfig().GetValue()) == 0:
+		return "per host"
+	}
+	return "single"
 }
 
 func describeTCPProxy(m *corev3.TypedExtensionConfig) (out []any) {

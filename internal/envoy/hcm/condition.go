@@ -25,9 +25,14 @@ func onlyIf(p *wire.Packer, condition *predicate, name string, filter wire.Messa
 
 // pseudoHeader matches requests by the value of a pseudo-header. name omits the colon.
 func pseudoHeader(p *wire.Packer, name string, value *matchv3.StringMatcher) *predicate {
+	return headerPredicate(p, name, ":"+name, value)
+}
+
+// headerPredicate matches requests by the value of a header. name is that of the matcher's input.
+func headerPredicate(p *wire.Packer, name, header string, value *matchv3.StringMatcher) *predicate {
 	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input:   p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: ":" + name}),
+			Input:   p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: header}),
 			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: value},
 		},
 	}}

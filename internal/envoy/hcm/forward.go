@@ -10,6 +10,7 @@ import (
 	headerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 
+	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -26,10 +27,6 @@ const (
 // address for loopback peers, and would use PROXY headers from untrusted peers. Envoy still sets
 // X-Forwarded-Proto.
 func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
-	key := ScopeKey(c.Table, AnyHost)
-	if c.PerHost {
-		key = ScopeKey(c.Table, authority)
-	}
 	// The removals come first, because some of them examine every header.
 	list := append([]*mutationv3.HeaderMutation{removePrefix(envoyHeaders)}, c.removeAliases()...)
 	list = append(list, c.saveOriginals()...)
@@ -38,7 +35,8 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 		action = add // the client's values are already removed
 		list = append(list, c.removeForwardingHeaders()...)
 	}
-	list = append(list, set(ScopeHeader, key, overwrite), set(PolicyHeader, "1", add), set("x-forwarded-host", authority, action))
+	list = append(list, set(ScopeHeader, c.firstKey(), overwrite), set(PolicyHeader, strconv.Itoa(stage.Revision), add))
+	list = append(list, set("x-forwarded-host", authority, action))
 	if c.Port != 0 {
 		list = append(list, set("x-forwarded-port", strconv.FormatUint(uint64(c.Port), 10), action))
 	}

@@ -11,7 +11,6 @@ import (
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
 	chainv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/filter_chain/v3"
-	luav3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/lua/v3"
 	routerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/router/v3"
 	sessionv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/stateful_session/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
@@ -27,8 +26,8 @@ const (
 	// it before forwarding.
 	ClientAddressHeader = "x-envoy-external-address"
 
-	// PolicyHeader marks the requests of a connection manager that has the filter [stage.FilterName]. Those of
-	// version 0.1.0 lack that filter. A client cannot forge the header there, because they remove all headers
+	// PolicyHeader holds the [stage.Revision] of a request's connection manager. Those of version 0.1.0 have no
+	// stages, and do not set it. A client cannot forge the header there, because they remove all headers
 	// with its prefix. Every scope removes it before forwarding.
 	PolicyHeader = envoyHeaders + "aether-policy"
 
@@ -45,8 +44,7 @@ const (
 // Config describes the connection manager of one route table.
 type Config struct {
 	Table       string // required; letters, digits and "-._/"
-	PerHost     bool   // use one scope per host, with <table>|*others as fallback; otherwise all hosts are in <table>|*
-	OneOfMany   bool   // the table has a chain for each host, so they share the interpreters of their scripts
+	PerHost     bool   // try the scope of the request's host first, instead of <table>|*
 	AccessLog   string // path of the JSON Lines access log; empty disables the file logger
 	Collector   bool   // export access logs and traces to wire.CollectorCluster
 	TrustedHops uint32 // number of proxies in front whose X-Forwarded-* headers are trusted
@@ -55,6 +53,8 @@ type Config struct {
 	Untrusted   bool   // the peer is not one of Settings.Proxies
 	QUIC        bool   // serve HTTP/3 instead of HTTP/1 and HTTP/2
 	AltSvc      bool   // advertise HTTP/3
+
+	FollowsLayout bool // a preceding [LayoutFilter] decides instead of PerHost
 
 	Certificates Certificates
 	Settings
@@ -137,7 +137,7 @@ func noInternalAddresses() *hcmv3.HttpConnectionManager_InternalAddressConfig {
 	}}
 }
 
-// httpFilters returns the HTTP filter chain. In per-host mode, a request without a route must pass every filter,
+// httpFilters returns the HTTP filter chain. A request without a route must pass every filter,
 // so each must be harmless for routes that do not configure it. A filter that only routes enable could be
 // bypassed, because the fallback script selects the route after Envoy has built the request's filter chain.
 func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
@@ -148,24 +148,19 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	if hosts := c.Certificates.hostGuard(&p); hosts != nil {
 		use(hostFilter, hosts)
 	}
-	if c.PerHost {
-		script := &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript)}
-		if c.OneOfMany {
-			script.SharedVmId = FallbackFilter
-		}
-		use(FallbackFilter, script)
-	}
+	filters = append(filters, fallbackFilters(&p)...)
 	use(trailerFilter, c.trailers())
 	if c.Collector {
 		sample, err := c.sample()
 		p.Check(err)
 		use(sampleFilter, sample)
 	}
-	filters = append(filters, c.optional(&p, httpFilter(&p, CORSFilter, &corsv3.Cors{}), saveTarget(&p))...)
+	filters = append(filters, optional(&p, httpFilter(&p, CORSFilter, &corsv3.Cors{}), saveTarget(&p))...)
 	policies, err := stage.Filter()
 	p.Check(err)
 	use(stage.FilterName, policies)
-	filters = append(filters, c.optional(&p, httpFilter(&p, SessionFilter, &sessionv3.StatefulSession{}))...)
+	lone := httpFilter(&p, stage.LoneFilterName, stage.LoneFilter())
+	filters = append(filters, optional(&p, lone, httpFilter(&p, SessionFilter, &sessionv3.StatefulSession{}))...)
 	retry, err := retryIdempotent()
 	p.Check(err)
 	use(retryFilter, retry)
@@ -173,17 +168,14 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	return filters, p.Err()
 }
 
-// optional returns filters that Envoy creates only for the routes that configure them. In per-host mode, copies
+// optional returns filters that Envoy creates only for the routes that configure them. Copies
 // serve the requests that matched no route. Their wrapper is named FallbackFilter, so that scopes need no
 // further entry to disable it.
-func (c Config) optional(p *wire.Packer, filters ...*hcmv3.HttpFilter) []*hcmv3.HttpFilter {
+func optional(p *wire.Packer, filters ...*hcmv3.HttpFilter) []*hcmv3.HttpFilter {
 	copies := &chainv3.FilterChain{}
 	for _, f := range filters {
 		f.Disabled = true
 		copies.Filters = append(copies.Filters, &corev3.TypedExtensionConfig{Name: f.GetName(), TypedConfig: f.GetTypedConfig()})
-	}
-	if !c.PerHost {
-		return filters
 	}
 	return append(filters, httpFilter(p, FallbackFilter, &chainv3.FilterChainConfig{DefaultFilterChain: copies}))
 }

@@ -1,9 +1,9 @@
 package hcm
 
 import (
-	"strings"
-
+	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
+	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/set_filter_state/v3"
 
 	"aether.io/aether/internal/envoy/wire"
 )
@@ -25,63 +25,38 @@ const (
 	AnyHost = "*"
 
 	// OtherHosts is the host part of the fallback scope's key in per-host mode. It is not a valid
-	// hostname. It differs from AnyHost because, after a table switches modes, draining connections
-	// still use the old mode's key and must not find a scope with a different set of hosts.
+	// hostname. It differs from AnyHost, so that a connection that still expects the other mode finds no scope.
 	OtherHosts = "*others"
+
+	// layoutKey is the filter state that [LayoutFilter] sets.
+	layoutKey = "aether.layout"
 
 	// authority is the Envoy format string for the request's host.
 	authority = "%REQ(:AUTHORITY)%"
 )
 
-// fallbackScript is the Lua script that runs when a request matches no route. That happens if the host has
-// upper-case letters, ends in a dot, has no scope of its own, or has no rule for the request. The script
-// retries with the normalized host, then with the table's fallback scope.
-//
-// The call to handle:metadata() triggers the new lookup; routeName() alone would return the old
-// result. All routes are named, so an empty name means no match. The table name comes from the first
-// part of the scope header, which clients cannot control. The script uses no Lua patterns, because
-// LuaJIT does not compile them.
-const fallbackScript = `function envoy_on_request(handle)
-  local headers = handle:headers()
-  local key = headers:get("` + ScopeHeader + `") or ""
-  local bar = key:find("|", 1, true)
-  if bar == nil then
-    return
-  end
-  local prefix, host = key:sub(1, bar), key:sub(bar + 1, (key:find("` + keyEnd + `", bar, true) or 0) - 1)
-  local plain = host:lower()
-  if plain:sub(-1) == "." then
-    plain = plain:sub(1, -2)
-  end
-  if plain ~= host then
-    headers:replace("` + ScopeHeader + `", prefix .. plain)
-    handle:clearRouteCache()
-    handle:metadata()
-    if handle:streamInfo():routeName() ~= "" then
-      return
-    end
-  end
-  headers:replace("` + ScopeHeader + `", prefix .. "` + OtherHosts + `")
-  handle:clearRouteCache()
-end
-`
-
 // ScopeKey returns the scope key for a table and host. The key is also the scope's resource name.
 func ScopeKey(table, host string) string { return table + "|" + host }
 
-// Lookup returns two ScopeHeader values: the one that a filter chain must set for requests to reach
-// the scope with the given key, and the one that the same table sets in the other scope mode. Both are
-// empty if no request can reach the scope.
-func Lookup(key string) (current, otherMode string) {
-	table, host, ok := strings.Cut(key, "|")
-	if !ok || strings.Contains(key, keyEnd) {
-		return "", ""
+// firstKey returns the format string of the scope key that a request tries first.
+func (c Config) firstKey() string {
+	switch {
+	case c.FollowsLayout:
+		return ScopeKey(c.Table, "%FILTER_STATE("+layoutKey+":PLAIN)%"+authority)
+	case c.PerHost:
+		return ScopeKey(c.Table, authority)
 	}
-	single, perHost := ScopeKey(table, AnyHost), ScopeKey(table, authority)
-	if host == AnyHost {
-		return single, perHost
+	return ScopeKey(c.Table, AnyHost)
+}
+
+// LayoutFilter returns the network filter that tells a connection which scope to try first, for
+// [Config.FollowsLayout]. The wrong mode only costs each request a second lookup.
+func LayoutFilter(perHost bool) *statev3.Config {
+	if perHost {
+		return &statev3.Config{}
 	}
-	return perHost, single
+	// keyEnd cuts off the host that follows.
+	return &statev3.Config{OnNewConnection: []*valuev3.FilterStateValue{wire.FilterState(layoutKey, "envoy.string", AnyHost+keyEnd)}}
 }
 
 // scopedRoutes returns the scope lookup configuration, which is the same for all filter chains and

@@ -2,10 +2,11 @@ package route
 
 import (
 	"maps"
-	"slices"
+	"math"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
+	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/structpb"
 
@@ -71,17 +72,32 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 // relies on the filters of a policy to restrict access, requests that meet the conditions get 503 from a
 // connection manager that would not run these filters (ADR 0061).
 func RequirePolicyFilter(host string, routes []Route, conditions []HeaderMatch) []*routev3.Route {
-	if !slices.ContainsFunc(routes, func(r Route) bool { return len(r.Chains) > 0 && r.protected() }) {
+	revision := 0
+	for i := range routes {
+		revision = max(revision, routes[i].requiredRevision())
+	}
+	if revision == 0 {
 		return nil
 	}
-	match := &routev3.RouteMatch{
-		PathSpecifier: &routev3.RouteMatch_Prefix{Prefix: ""},
-		Headers:       []*routev3.HeaderMatcher{{Name: hcm.PolicyHeader, HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: false}}},
-	}
+	recent := &routev3.HeaderMatcher_RangeMatch{RangeMatch: &typev3.Int64Range{Start: int64(revision), End: math.MaxInt32}}
+	outdated := &routev3.HeaderMatcher{Name: hcm.PolicyHeader, HeaderMatchSpecifier: recent, InvertMatch: true, TreatMissingHeaderAsEmpty: true}
+	match := &routev3.RouteMatch{PathSpecifier: &routev3.RouteMatch_Prefix{Prefix: ""}, Headers: []*routev3.HeaderMatcher{outdated}}
 	for _, h := range conditions {
 		match.Headers = append(match.Headers, h.encode())
 	}
 	return []*routev3.Route{{Name: host + "|outdated-listener", Match: match, Action: Respond(503)}}
+}
+
+// requiredRevision returns the first [stage.Revision] that runs the filters of a route that restricts access, or 0 for
+// other routes.
+func (r Route) requiredRevision() int {
+	revision := 0
+	for _, c := range r.Chains {
+		if r.protected() && c.Stage != stage.Buffer { // buffering decides nothing
+			revision = max(revision, c.Stage.Since())
+		}
+	}
+	return revision
 }
 
 // Clusters returns the clusters of the route's valid backends and of all its mirrors.

@@ -97,7 +97,7 @@ func (c Capture) ChangesQuery() bool { return c.query != "" }
 
 // QueryChain returns the filter for all captures that change the query. It must follow the filters that read the path.
 func QueryChain() (stage.Chain, error) {
-	chain, err := stage.New(stage.Limit, &luav3.Lua{DefaultSourceCode: wire.Text(queryScript), ClearRouteCache: wrapperspb.Bool(false), SharedVmId: "aether.query"})
+	chain, err := stage.New(stage.Query, &luav3.Lua{DefaultSourceCode: wire.Text(queryScript), ClearRouteCache: wrapperspb.Bool(false), SharedVmId: "aether.query"})
 	return chain.NeverPausing(), err
 }
 

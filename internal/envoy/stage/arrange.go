@@ -29,7 +29,7 @@ func mayPause(filter wire.Message) bool {
 // each stage has at most one (ADR 0060). It joins chains and moves them between the stages from [Address] to
 // [Limit]. It returns false if too many of them can pause a request.
 //
-// The chains of the other stages must be in the order of their stages, and must not pause a request.
+// The chains of the other stages must be in the order of their stages. Those of [Content] must not pause a request.
 func Arrange(chains []Chain) ([]Chain, bool) {
 	for i := 1; i < len(chains); i++ {
 		if chains[i-1].Stage >= chains[i].Stage {
@@ -49,7 +49,7 @@ func join(chains []Chain, stateful bool) []Chain {
 	out := []Chain{chains[0]}
 	for _, next := range chains[1:] {
 		last := &out[len(out)-1]
-		joinable := last.Stage == next.Stage
+		joinable := last.Stage == next.Stage && (last.Stage == Content || !last.pauses)
 		if last.Stage.interchangeable() {
 			joinable = next.Stage.interchangeable() && !last.pauses && (stateful || !last.Stateful && !next.Stateful)
 		}
@@ -60,6 +60,7 @@ func join(chains []Chain, stateful bool) []Chain {
 		next.Name = last.qualifiedName() + "+" + next.Name
 		next.Stateful, next.Footprint = next.Stateful || last.Stateful, next.Footprint+last.Footprint
 		next.filters = slices.Concat(last.filters, next.filters)
+		next.small = next.small && last.small
 		*last = next
 	}
 	return out
@@ -71,6 +72,8 @@ func place(chains []Chain) ([]Chain, bool) {
 	for i := range chains {
 		if chains[i].Stage.interchangeable() {
 			movable = append(movable, &chains[i])
+		} else if i > 0 && chains[i-1].Stage == chains[i].Stage {
+			return nil, false
 		}
 	}
 	if len(movable) > int(Limit-Address)+1 {

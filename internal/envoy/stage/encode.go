@@ -42,17 +42,23 @@ func Filter() (*chainv3.FilterChainConfig, error) {
 // Select returns the per-filter configuration with which a route in a virtual host runs the chains. The
 // route's scope must have them in its [Set].
 func Select(chains []Chain, host string) (map[string]*anypb.Any, error) {
+	if isLone(chains) {
+		return selectLone(chains[0])
+	}
 	names := &statev3.Config{}
 	for _, c := range chains {
 		name := strings.ReplaceAll(c.instance(host), "%", "%%")
-		names.OnRequestHeaders = append(names.OnRequestHeaders, wire.FilterState(c.Stage.filter(), "envoy.string", name))
+		names.OnRequestHeaders = append(names.OnRequestHeaders, wire.FilterState(c.Stage.key(), "envoy.string", name))
 	}
 	var packer wire.Packer
 	return map[string]*anypb.Any{
-		FilterName:   packer.Pack(&routev3.FilterConfig{Config: &anypb.Any{}}), // enables the filter
+		FilterName:   enable(&packer),
 		selectFilter: packer.Pack(names),
 	}, packer.Err()
 }
+
+// enable returns the per-filter configuration that only enables a filter.
+func enable(p *wire.Packer) *anypb.Any { return p.Pack(&routev3.FilterConfig{Config: &anypb.Any{}}) }
 
 // Set collects the chains of one route scope. The zero value is empty.
 type Set struct {
@@ -63,10 +69,15 @@ type Set struct {
 
 	instances [count]map[string]Chain
 	used      bool
+	hasLone   bool
 }
 
 // Add adds the chains of a route in a virtual host.
 func (s *Set) Add(chains []Chain, host string) {
+	if isLone(chains) {
+		s.hasLone = true
+		return
+	}
 	for _, c := range chains {
 		if s.instances[c.Stage] == nil {
 			s.instances[c.Stage], s.used = map[string]Chain{}, true
@@ -80,6 +91,9 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 	var packer wire.Packer
 	off := packer.Pack(&routev3.FilterConfig{Disabled: true})
 	config := map[string]*anypb.Any{FilterName: off}
+	if s.hasLone && s.Rerouted {
+		config[LoneFilterName] = enable(&packer)
+	}
 	if !s.used {
 		return config, packer.Err()
 	}
@@ -87,7 +101,8 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 		delete(config, FilterName)
 	}
 	for at := range count {
-		if config[at.filter()] = off; len(s.instances[at]) == 0 {
+		config[at.filter()] = off
+		if len(s.instances[at]) == 0 {
 			continue
 		}
 		actions := make(map[string]*matchv3.Matcher_OnMatch, len(s.instances[at]))
@@ -95,11 +110,11 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 			actions[name] = c.onMatch(&packer)
 		}
 		byName := &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherTree_{MatcherTree: &matchv3.Matcher_MatcherTree{
-			Input:    packer.MatcherExtension("chain", &inputv3.FilterStateInput{Key: at.filter()}),
+			Input:    packer.MatcherExtension("chain", &inputv3.FilterStateInput{Key: at.key()}),
 			TreeType: &matchv3.Matcher_MatcherTree_ExactMatchMap{ExactMatchMap: &matchv3.Matcher_MatcherTree_MatchMap{Map: actions}},
 		}}}
-		if at == Content {
-			byName = unlessUpgrade(&packer, byName)
+		if at == Content || at == Buffer {
+			byName = unlessUpgrade(&packer, &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: byName}})
 		}
 		config[at.filter()] = packer.Pack(&compositev3.CompositePerRoute{Matcher: byName})
 	}
@@ -108,22 +123,20 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 
 // unlessUpgrade returns a matcher that consults next only for requests that are not upgrades. A filter sees
 // the data of an upgraded connection as one endless body. The connection manager has already removed the
-// Upgrade header from all other requests.
-func unlessUpgrade(packer *wire.Packer, next *matchv3.Matcher) *matchv3.Matcher {
+// Connection header from all other requests.
+func unlessUpgrade(packer *wire.Packer, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
 	upgrade := &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input: packer.MatcherExtension("upgrade", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: "upgrade"}),
+			Input: packer.MatcherExtension("upgrade", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: "connection"}),
 			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: &matchv3.StringMatcher{
-				MatchPattern: &matchv3.StringMatcher_SafeRegex{SafeRegex: &matchv3.RegexMatcher{
-					EngineType: &matchv3.RegexMatcher_GoogleRe2{GoogleRe2: &matchv3.RegexMatcher_GoogleRE2{}}, Regex: ".+",
-				}},
+				MatchPattern: &matchv3.StringMatcher_Contains{Contains: "upgrade"}, IgnoreCase: true,
 			}},
 		},
 	}}
 	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{
 		Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{
 			Predicate: &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: upgrade}},
-			OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: next}},
+			OnMatch:   next,
 		}},
 	}}}
 }

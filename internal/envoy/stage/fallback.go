@@ -77,7 +77,7 @@ func hasAuthService(p *wire.Packer, s Stage) *matchv3.Matcher_MatcherList_Predic
 	fraction := &runtimev3.RuntimeFraction{RuntimeFraction: &corev3.RuntimeFractionalPercent{DefaultValue: &typev3.FractionalPercent{}, RuntimeKey: wire.AuthRuntimeKey}}
 	return &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input:   p.MatcherExtension("chain", &inputv3.FilterStateInput{Key: s.filter()}),
+			Input:   p.MatcherExtension("chain", &inputv3.FilterStateInput{Key: s.key()}),
 			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_CustomMatch{CustomMatch: p.MatcherExtension("auth-service", fraction)},
 		},
 	}}

@@ -32,14 +32,41 @@ const (
 	Authorize                 // decides whether the authenticated client may send the request
 	Limit                     // limits the requests that were authorized
 	Content                   // limits request bodies and compresses responses; upgrades, such as WebSockets, skip it
+	Firewall                  // inspects the requests that are within all limits
+	Process                   // lets a service of the user read and change requests and responses
+	Buffer                    // collects the whole request body before the backend is contacted; upgrades skip it
 	count
 )
 
-// filter returns the name of the stage's composite filter. It is also the key of the filter state that
-// names the chain to run.
-func (s Stage) filter() string {
-	return FilterName + "." + [count]string{"address", "client_limit", "login", "authenticate", "authorize", "limit", "content"}[s]
+// These jobs share the place of a stage, because a further stage would cost each second route lookup CPU time.
+const (
+	GRPCWeb    = Address // translates gRPC-Web, so that all checks see a gRPC call
+	ErrorPages = Address // replaces error responses, including those of the checks
+	Query      = Limit   // rewrites the query after all checks
+)
+
+// Revision numbers the set of stages. A connection that drains from an older listener lacks the later ones.
+const Revision = 2
+
+// Since returns the first [Revision] that has the stage.
+func (s Stage) Since() int {
+	if s > Content {
+		return 2
+	}
+	return 1
 }
+
+// String returns the stage's name in Envoy's configuration.
+func (s Stage) String() string {
+	return [count]string{"address", "client_limit", "login", "authenticate", "authorize", "limit", "content", "firewall", "process", "buffer"}[s]
+}
+
+// filter returns the name of the stage's composite filter.
+func (s Stage) filter() string { return FilterName + "." + s.String() }
+
+// key returns the key of the filter state that names the chain to run. It must differ from the filter's name.
+// The ext_proc filter stores an object of another type under that name, and Envoy crashes if a string is there.
+func (s Stage) key() string { return "aether.chain." + s.String() }
 
 // Chain holds the filters that a policy runs in one stage. It is immutable and can be compared with
 // reflect.DeepEqual.
@@ -55,6 +82,7 @@ type Chain struct {
 
 	filters []packedFilter
 	pauses  bool // the last filter can pause a request
+	small   bool // see [Chain.Small]
 }
 
 // packedFilter is an encoded filter. Unlike a protobuf message, it can be compared.

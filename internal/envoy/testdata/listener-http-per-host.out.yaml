@@ -188,7 +188,7 @@ filter_chains:
           - append:
               header:
                 key: x-envoy-aether-policy
-                value: "1"
+                value: "2"
           - append:
               append_action: ADD_IF_ABSENT
               header:
@@ -247,29 +247,97 @@ filter_chains:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
           default_source_code:
             inline_string: |
+              local mark = ": normalized"
+
+              local function element(text, from)
+                return text:sub(from, (text:find(":", from, true) or 0) - 1)
+              end
+
+              local function normalize(host)
+                host = host:lower()
+                return host:sub(-1) == "." and host:sub(1, -2) or host
+              end
+
               function envoy_on_request(handle)
                 local headers = handle:headers()
                 local key = headers:get("x-aether-scope") or ""
                 local bar = key:find("|", 1, true)
-                if bar == nil then
+                local again = key:sub(-#mark) == mark
+                if bar == nil or again and handle:streamInfo():routeName() ~= "" then
                   return
                 end
-                local prefix, host = key:sub(1, bar), key:sub(bar + 1, (key:find(":", bar, true) or 0) - 1)
-                local plain = host:lower()
-                if plain:sub(-1) == "." then
-                  plain = plain:sub(1, -2)
+                local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
+                if tried == untried then
+                  untried = normalize(element(headers:get(":authority") or "", 1))
+                elseif not again and normalize(tried) ~= tried then
+                  return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
                 end
-                if plain ~= host then
-                  headers:replace("x-aether-scope", prefix .. plain)
-                  handle:clearRouteCache()
-                  handle:metadata()
-                  if handle:streamInfo():routeName() ~= "" then
-                    return
-                  end
+                headers:replace("x-aether-scope", prefix .. untried)
+                handle:metadata()
+                if handle:streamInfo():routeName() == "" then
+                  headers:replace("x-aether-scope", prefix .. "*others")
                 end
-                headers:replace("x-aether-scope", prefix .. "*others")
-                handle:clearRouteCache()
               end
+          shared_vm_id: aether.miss
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.miss
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+              default_source_code:
+                inline_string: |
+                  local mark = ": normalized"
+
+                  local function element(text, from)
+                    return text:sub(from, (text:find(":", from, true) or 0) - 1)
+                  end
+
+                  local function normalize(host)
+                    host = host:lower()
+                    return host:sub(-1) == "." and host:sub(1, -2) or host
+                  end
+
+                  function envoy_on_request(handle)
+                    local headers = handle:headers()
+                    local key = headers:get("x-aether-scope") or ""
+                    local bar = key:find("|", 1, true)
+                    local again = key:sub(-#mark) == mark
+                    if bar == nil or again and handle:streamInfo():routeName() ~= "" then
+                      return
+                    end
+                    local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
+                    if tried == untried then
+                      untried = normalize(element(headers:get(":authority") or "", 1))
+                    elseif not again and normalize(tried) ~= tried then
+                      return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
+                    end
+                    headers:replace("x-aether-scope", prefix .. untried)
+                    handle:metadata()
+                    if handle:streamInfo():routeName() == "" then
+                      headers:replace("x-aether-scope", prefix .. "*others")
+                    end
+                  end
+              shared_vm_id: aether.miss
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: scope
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: x-aether-scope
+                      value_match:
+                        suffix: ': normalized'
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -353,6 +421,19 @@ filter_chains:
             - name: aether.policy.content
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.firewall
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.process
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.buffer
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+      - disabled: true
+        name: aether.policy.lone
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
       - disabled: true
         name: aether.session
         typed_config:
@@ -362,6 +443,9 @@ filter_chains:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
           default_filter_chain:
             filters:
+            - name: aether.policy.lone
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession

@@ -195,7 +195,7 @@ filter_chains:
           - append:
               header:
                 key: x-envoy-aether-policy
-                value: "1"
+                value: "2"
           - append:
               header:
                 key: x-forwarded-host
@@ -241,6 +241,102 @@ filter_chains:
                           header_name: :authority
                       value_match:
                         contains: ','
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+          default_source_code:
+            inline_string: |
+              local mark = ": normalized"
+
+              local function element(text, from)
+                return text:sub(from, (text:find(":", from, true) or 0) - 1)
+              end
+
+              local function normalize(host)
+                host = host:lower()
+                return host:sub(-1) == "." and host:sub(1, -2) or host
+              end
+
+              function envoy_on_request(handle)
+                local headers = handle:headers()
+                local key = headers:get("x-aether-scope") or ""
+                local bar = key:find("|", 1, true)
+                local again = key:sub(-#mark) == mark
+                if bar == nil or again and handle:streamInfo():routeName() ~= "" then
+                  return
+                end
+                local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
+                if tried == untried then
+                  untried = normalize(element(headers:get(":authority") or "", 1))
+                elseif not again and normalize(tried) ~= tried then
+                  return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
+                end
+                headers:replace("x-aether-scope", prefix .. untried)
+                handle:metadata()
+                if handle:streamInfo():routeName() == "" then
+                  headers:replace("x-aether-scope", prefix .. "*others")
+                end
+              end
+          shared_vm_id: aether.miss
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.miss
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+              default_source_code:
+                inline_string: |
+                  local mark = ": normalized"
+
+                  local function element(text, from)
+                    return text:sub(from, (text:find(":", from, true) or 0) - 1)
+                  end
+
+                  local function normalize(host)
+                    host = host:lower()
+                    return host:sub(-1) == "." and host:sub(1, -2) or host
+                  end
+
+                  function envoy_on_request(handle)
+                    local headers = handle:headers()
+                    local key = headers:get("x-aether-scope") or ""
+                    local bar = key:find("|", 1, true)
+                    local again = key:sub(-#mark) == mark
+                    if bar == nil or again and handle:streamInfo():routeName() ~= "" then
+                      return
+                    end
+                    local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
+                    if tried == untried then
+                      untried = normalize(element(headers:get(":authority") or "", 1))
+                    elseif not again and normalize(tried) ~= tried then
+                      return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
+                    end
+                    headers:replace("x-aether-scope", prefix .. untried)
+                    handle:metadata()
+                    if handle:streamInfo():routeName() == "" then
+                      headers:replace("x-aether-scope", prefix .. "*others")
+                    end
+                  end
+              shared_vm_id: aether.miss
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: scope
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: x-aether-scope
+                      value_match:
+                        suffix: ': normalized'
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -278,6 +374,23 @@ filter_chains:
               text_format_source:
                 inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
             object_key: aether.target
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
+          default_filter_chain:
+            filters:
+            - name: envoy.filters.http.cors
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
+            - name: aether.target
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
+                on_request_headers:
+                - factory_key: envoy.string
+                  format_string:
+                    text_format_source:
+                      inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
+                  object_key: aether.target
       - name: aether.policy
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -307,10 +420,34 @@ filter_chains:
             - name: aether.policy.content
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.firewall
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.process
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.buffer
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+      - disabled: true
+        name: aether.policy.lone
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
       - disabled: true
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
+          default_filter_chain:
+            filters:
+            - name: aether.policy.lone
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.session
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -652,7 +789,7 @@ filter_chains:
           - append:
               header:
                 key: x-envoy-aether-policy
-                value: "1"
+                value: "2"
           - append:
               header:
                 key: x-forwarded-host
@@ -698,6 +835,102 @@ filter_chains:
                           header_name: :authority
                       value_match:
                         contains: ','
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+          default_source_code:
+            inline_string: |
+              local mark = ": normalized"
+
+              local function element(text, from)
+                return text:sub(from, (text:find(":", from, true) or 0) - 1)
+              end
+
+              local function normalize(host)
+                host = host:lower()
+                return host:sub(-1) == "." and host:sub(1, -2) or host
+              end
+
+              function envoy_on_request(handle)
+                local headers = handle:headers()
+                local key = headers:get("x-aether-scope") or ""
+                local bar = key:find("|", 1, true)
+                local again = key:sub(-#mark) == mark
+                if bar == nil or again and handle:streamInfo():routeName() ~= "" then
+                  return
+                end
+                local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
+                if tried == untried then
+                  untried = normalize(element(headers:get(":authority") or "", 1))
+                elseif not again and normalize(tried) ~= tried then
+                  return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
+                end
+                headers:replace("x-aether-scope", prefix .. untried)
+                handle:metadata()
+                if handle:streamInfo():routeName() == "" then
+                  headers:replace("x-aether-scope", prefix .. "*others")
+                end
+              end
+          shared_vm_id: aether.miss
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+          extension_config:
+            name: aether.miss
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+              default_source_code:
+                inline_string: |
+                  local mark = ": normalized"
+
+                  local function element(text, from)
+                    return text:sub(from, (text:find(":", from, true) or 0) - 1)
+                  end
+
+                  local function normalize(host)
+                    host = host:lower()
+                    return host:sub(-1) == "." and host:sub(1, -2) or host
+                  end
+
+                  function envoy_on_request(handle)
+                    local headers = handle:headers()
+                    local key = headers:get("x-aether-scope") or ""
+                    local bar = key:find("|", 1, true)
+                    local again = key:sub(-#mark) == mark
+                    if bar == nil or again and handle:streamInfo():routeName() ~= "" then
+                      return
+                    end
+                    local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
+                    if tried == untried then
+                      untried = normalize(element(headers:get(":authority") or "", 1))
+                    elseif not again and normalize(tried) ~= tried then
+                      return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
+                    end
+                    headers:replace("x-aether-scope", prefix .. untried)
+                    handle:metadata()
+                    if handle:streamInfo():routeName() == "" then
+                      headers:replace("x-aether-scope", prefix .. "*others")
+                    end
+                  end
+              shared_vm_id: aether.miss
+          xds_matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: skip
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
+                predicate:
+                  not_matcher:
+                    single_predicate:
+                      input:
+                        name: scope
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                          header_name: x-aether-scope
+                      value_match:
+                        suffix: ': normalized'
       - name: aether.trailers
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -735,6 +968,23 @@ filter_chains:
               text_format_source:
                 inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
             object_key: aether.target
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
+          default_filter_chain:
+            filters:
+            - name: envoy.filters.http.cors
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
+            - name: aether.target
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
+                on_request_headers:
+                - factory_key: envoy.string
+                  format_string:
+                    text_format_source:
+                      inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
+                  object_key: aether.target
       - name: aether.policy
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -764,10 +1014,34 @@ filter_chains:
             - name: aether.policy.content
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.firewall
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.process
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.buffer
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+      - disabled: true
+        name: aether.policy.lone
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
       - disabled: true
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - name: aether.miss
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
+          default_filter_chain:
+            filters:
+            - name: aether.policy.lone
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.session
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher

@@ -41,7 +41,7 @@ func ErrorPageChain(pages []ErrorPage) (stage.Chain, error) {
 			settings[strconv.Itoa(int(code))] = text(key)
 		}
 	}
-	chain, err := stage.New(stage.Address, &luav3.Lua{
+	chain, err := stage.New(stage.ErrorPages, &luav3.Lua{
 		DefaultSourceCode: wire.Text(errorPageScript),
 		ClearRouteCache:   wrapperspb.Bool(false),
 		SharedVmId:        "aether.error_page", // one interpreter for all policies and scopes

@@ -9,6 +9,6 @@ import (
 // GRPCWebChain returns the filter that translates gRPC-Web. It runs first, so that a browser can read the status
 // of a call that a later filter denies.
 func GRPCWebChain() (stage.Chain, error) {
-	chain, err := stage.New(stage.Address, &grpcwebv3.GrpcWeb{})
+	chain, err := stage.New(stage.GRPCWeb, &grpcwebv3.GrpcWeb{})
 	return chain.NeverPausing(), err
 }

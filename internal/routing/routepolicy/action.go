@@ -35,7 +35,7 @@ func (a *application) applyAction(m *httprule.Match, action httprule.Action) {
 func (s Site) withOuterChains(list []stage.Chain, checks map[int]*effective, policies []effective) []stage.Chain {
 	if i := slices.IndexFunc(policies, func(e effective) bool { return e.Query != nil }); i >= 0 {
 		end := len(list)
-		for end > 0 && list[end-1].Stage > stage.Limit {
+		for end > 0 && list[end-1].Stage > stage.Query {
 			end--
 		}
 		list = slices.Insert(list, end, *policies[i].Query)

@@ -94,3 +94,6 @@ worlds:
     ScopedRouteConfiguration:
       "infra/any/80|*": {}
       "infra/ours/81|*": {}
+    TypedExtensionConfig:
+      "layout:infra/any/80": "single"
+      "layout:infra/ours/81": "single"

@@ -130,3 +130,8 @@ worlds:
       "infra/web/83|*":
         "*":
           - "shop/r/0/0: prefix / -> shop/a/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/81": "single"
+      "layout:infra/web/82": "single"
+      "layout:infra/web/83": "single"

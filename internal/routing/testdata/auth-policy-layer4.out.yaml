@@ -88,3 +88,5 @@ worlds:
         aether.access_log.success_percent.shop/web/80: 100
     ScopedRouteConfiguration:
       "shop/web/80|*": {}
+    TypedExtensionConfig:
+      "layout:shop/web/80": "single"

@@ -70,7 +70,7 @@ worlds:
     ScopedRouteConfiguration:
       "shop/web/80|*":
         "*":
-          - "*|outdated-listener: prefix , x-envoy-aether-policy= -> 503"
+          - "*|outdated-listener: prefix , x-envoy-aether-policy!= -> 503"
           - "*|shop|login|callback: exact /oauth2/callback, ?state=aether-cba8e9f1-.* -> 404, AuthPolicy shop/login"
           - "*|shop|login|logout: exact /oauth2/logout, cookie=.*aether-cba8e9f1-session.* -> 404, AuthPolicy shop/login"
           - "*|dot-segment: regex (?i).*(?:/|%2f|%5c)\\.\\.?(?:(?:;|/|%2f|%5c).*)? -> 404"
@@ -87,3 +87,5 @@ worlds:
       authpolicy/shop/login/4c0dd49d50d709a2a26a0907: "from AuthPolicy/shop/login"
       authpolicy/shop/login/client-secret: "from AuthPolicy/shop/login"
       authpolicy/shop/login/cookie-key: "from AuthPolicy/shop/login"
+    TypedExtensionConfig:
+      "layout:shop/web/80": "single"

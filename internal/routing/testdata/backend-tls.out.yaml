@@ -161,3 +161,5 @@ worlds:
     Secret:
       shop/part-two-a/backend-ca: "from BackendTLSPolicy/shop/part-two-a, ConfigMap/shop/ca, Secret/shop/ca"
       shop/parts-of-all/backend-ca: "from BackendTLSPolicy/shop/parts-of-all, ConfigMap/shop/ca"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

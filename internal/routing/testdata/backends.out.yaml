@@ -168,3 +168,5 @@ worlds:
           - "shop/wss/0/0: prefix / -> 500"
         zero.example.com:
           - "shop/zero/0/0: prefix / -> shop/h2c/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

@@ -210,3 +210,5 @@ worlds:
       infra/cert: "from Secret/infra/cert"
       infra/other: "from Secret/infra/other"
       vault/cert: "from Secret/vault/cert"
+    TypedExtensionConfig:
+      "layout:infra/web/every-name": "single"

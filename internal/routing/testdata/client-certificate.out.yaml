@@ -209,3 +209,9 @@ worlds:
       infra/client: "from Secret/infra/client"
       shop/secure/backend-ca: "from BackendTLSPolicy/shop/secure, ConfigMap/shop/ca"
       vault/granted: "from Secret/vault/granted"
+    TypedExtensionConfig:
+      "layout:infra/anonymous/80": "single"
+      "layout:infra/broken/82": "single"
+      "layout:infra/granted/84": "single"
+      "layout:infra/known/81": "single"
+      "layout:infra/not-granted/83": "single"

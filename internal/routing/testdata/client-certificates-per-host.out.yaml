@@ -58,3 +58,5 @@ worlds:
     Secret:
       infra/cert: "from Secret/infra/cert"
       infra/own/443/clients/a.example.com: "from ConfigMap/infra/ca, Gateway/infra/own"
+    TypedExtensionConfig:
+      "layout:infra/own/https": "single"

@@ -98,3 +98,8 @@ worlds:
       "infra/by-its-own/https|*": {}
     Secret:
       infra/cert: "from Secret/infra/cert"
+    TypedExtensionConfig:
+      "layout:infra/by-class/80": "single"
+      "layout:infra/by-class/https": "single"
+      "layout:infra/by-its-own/81": "single"
+      "layout:infra/by-its-own/https": "single"

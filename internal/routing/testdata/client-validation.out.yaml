@@ -169,3 +169,9 @@ worlds:
       infra/web/443/clients: "from ConfigMap/infra/ca, Gateway/infra/web"
       infra/web/6443/clients: "from ConfigMap/vault/granted, Gateway/infra/web"
       infra/web/7443/clients: "from ConfigMap/infra/ca, Gateway/infra/web"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/fallback": "single"
+      "layout:infra/web/granted": "single"
+      "layout:infra/web/none": "single"
+      "layout:infra/web/one-of-two": "single"

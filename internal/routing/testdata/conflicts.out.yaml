@@ -120,3 +120,6 @@ worlds:
       "infra/web/8080|*": {}
       "infra/web/80|*":
         b.example.com: []
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/8080": "single"

@@ -132,6 +132,8 @@ worlds:
         aether.access_log.success_percent.infra/a/80: 100
     ScopedRouteConfiguration:
       "infra/a/80|*": {}
+    TypedExtensionConfig:
+      "layout:infra/a/80": "single"
   Gateway/infra/own:
     Cluster:
       shop/a/80: "from Service/shop/a"
@@ -159,6 +161,9 @@ worlds:
           - "shop/both/0/0: prefix / -> shop/a/80"
     Secret:
       infra/cert: "from Secret/infra/cert"
+    TypedExtensionConfig:
+      "layout:infra/own/80": "single"
+      "layout:infra/own/https": "single"
   SharedPool:
     Cluster:
       shop/a/80: "from Service/shop/a"
@@ -188,3 +193,6 @@ worlds:
           - "shop/both/0/0: prefix / -> shop/a/80"
     Secret:
       infra/cert: "from Secret/infra/cert"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/https": "single"

@@ -54,3 +54,5 @@ worlds:
       "infra/web/80|*":
         "*":
           - "shop/r/0/0: prefix / -> shop/a/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

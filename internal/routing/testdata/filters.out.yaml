@@ -168,3 +168,7 @@ worlds:
           - "shop/moved/port/0: prefix /port -> redirect FOUND ://other.example.com:8080/new"
     Secret:
       infra/cert: "from Secret/infra/cert"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/8080": "single"
+      "layout:infra/web/https": "single"

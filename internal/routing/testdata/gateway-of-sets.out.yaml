@@ -246,3 +246,8 @@ worlds:
       "infra/without-its-port/82|*":
         "*":
           - "shop/app/0/0: prefix / -> shop/app/80"
+    TypedExtensionConfig:
+      "layout:infra/oldest/80": "single"
+      "layout:infra/unresolved/83": "single"
+      "layout:infra/unsupported/81": "single"
+      "layout:infra/without-its-port/82": "single"

@@ -69,3 +69,5 @@ worlds:
           - "shop/app/11/0: prefix /mirrored -> right/app/80"
           - "shop/app/12/0: prefix /its-own -> shop/app/80"
           - "shop/app/0/0: prefix /right -> right/app/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

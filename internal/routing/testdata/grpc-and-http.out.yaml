@@ -129,3 +129,6 @@ worlds:
           - "grpc:shop/on-two-listeners/0/0: prefix / -> 503"
         b.test:
           - "grpc:shop/on-two-listeners/0/0: prefix / -> 503"
+    TypedExtensionConfig:
+      "layout:shop/web/80": "single"
+      "layout:shop/web/81": "single"

@@ -89,3 +89,6 @@ worlds:
         www.test:
           - "shop/app/0/0: prefix / -> shop/plain/80"
       "shop/web/81|*": {}
+    TypedExtensionConfig:
+      "layout:shop/web/80": "single"
+      "layout:shop/web/81": "single"

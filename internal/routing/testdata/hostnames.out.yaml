@@ -112,3 +112,7 @@ worlds:
           - "shop/mixed/0/0: prefix / -> shop/a/80"
         one.example.com:
           - "shop/mixed/0/0: prefix / -> shop/a/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/8080": "single"
+      "layout:infra/web/9090": "single"

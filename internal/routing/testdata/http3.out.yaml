@@ -141,3 +141,8 @@ worlds:
       "infra/taken/https|*": {}
     Secret:
       infra/cert: "from Secret/infra/cert"
+    TypedExtensionConfig:
+      "layout:infra/direct/80": "single"
+      "layout:infra/direct/https": "single"
+      "layout:infra/proxied/https": "single"
+      "layout:infra/taken/https": "single"

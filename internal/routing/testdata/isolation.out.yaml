@@ -92,3 +92,5 @@ worlds:
           - "shop/on-exact/0/0: prefix /exact -> shop/a/80"
         two.example.com:
           - "shop/on-wild/0/0: prefix /wild -> shop/a/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

@@ -155,3 +155,9 @@ worlds:
       "infra/web/82|*": {}
       "infra/web/84|*": {}
       "infra/web/85|*": {}
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/81": "single"
+      "layout:infra/web/82": "single"
+      "layout:infra/web/84": "single"
+      "layout:infra/web/85": "single"

@@ -238,9 +238,9 @@ worlds:
       infra/web/443:
         - "binds 127.0.0.1:10443"
         - "table infra/web/https by tls [gw.example.com]"
-        - "table infra/web/red/older/https by tls [older.example.com]"
-        - "table infra/web/red-too/younger/wild by tls [*.example.com]"
-        - "table infra/web/red/by-its-own-grant/https by tls [b.vault]"
+        - "table infra/web/red/older/https by tls [older.example.com], discovers its manager"
+        - "table infra/web/red-too/younger/wild by tls [*.example.com], discovers its manager"
+        - "table infra/web/red/by-its-own-grant/https by tls [b.vault], discovers its manager"
       infra/web/80:
         - "binds 127.0.0.1:10080"
         - "table infra/web/80 by plain"
@@ -319,3 +319,10 @@ worlds:
       red-too/cert: "from Secret/red-too/cert"
       red/cert: "from Secret/red/cert"
       vault/for-sets: "from Secret/vault/for-sets"
+    TypedExtensionConfig:
+      "http:infra/web/red-too/younger/wild": "from Gateway/infra/web, ListenerSet/red-too/younger"
+      "http:infra/web/red/by-its-own-grant/https": "from Gateway/infra/web, ListenerSet/red/by-its-own-grant"
+      "http:infra/web/red/older/https": "from Gateway/infra/web, ListenerSet/red/older"
+      "layout:infra/web/80": "single"
+      "layout:infra/web/81": "single"
+      "layout:infra/web/red-too/younger/wild": "single"

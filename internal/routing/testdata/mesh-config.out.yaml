@@ -97,3 +97,7 @@ worlds:
       "infra/web/80|*": {}
       "inherits/web/82|*": {}
       "quiet/web/81|*": {}
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:inherits/web/82": "single"
+      "layout:quiet/web/81": "single"

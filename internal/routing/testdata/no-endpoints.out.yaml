@@ -77,3 +77,5 @@ worlds:
           - "shop/r/1/0: prefix /x -> shop/other-port/80*1 shop/selecting/80*1 shop/starting/80*1"
           - "shop/scaled-down/0/0: prefix /z -> shop/scaled-down/80"
           - "shop/r/0/0: prefix / -> shop/misspelt/80*1 shop/selecting/80*1"
+    TypedExtensionConfig:
+      "layout:shop/web/80": "single"

@@ -103,3 +103,7 @@ worlds:
       "infra/web/81|*":
         "*":
           - "shop/r/0/0: prefix / -> shop/a/80"
+    TypedExtensionConfig:
+      "layout:infra/second/90": "single"
+      "layout:infra/web/80": "single"
+      "layout:infra/web/81": "single"

@@ -87,7 +87,7 @@ worlds:
     ScopedRouteConfiguration:
       "edge/web/80|*":
         "*":
-          - "*|outdated-listener: prefix , x-envoy-aether-policy= -> 503"
+          - "*|outdated-listener: prefix , x-envoy-aether-policy!= -> 503"
           - "*|dot-segment: regex (?i).*(?:/|%2f|%5c)\\.\\.?(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/merged/0: prefix /merged -> shop/cart/80~edge/limits~edge/defaults [x-envoy-retry-on=retriable-status-codes x-envoy-max-retries=2], within 15.003s, AuthPolicy edge/office, TrafficPolicy edge/limits,shop/merged,edge/defaults"
           - "shop/cart/merged/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+merged(?:(?:;|/|%2f|%5c).*)? -> 404"
@@ -95,3 +95,5 @@ worlds:
           - "shop/cart/bound/0: prefix /bound -> shop/cart/80~edge/limits~shop/bound, within 5s, AuthPolicy edge/office,shop/public, TrafficPolicy edge/limits,shop/bound"
           - "shop/cart/reset/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+reset(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/bound/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+bound(?:(?:;|/|%2f|%5c).*)? -> 404"
+    TypedExtensionConfig:
+      "layout:edge/web/80": "single"

@@ -137,3 +137,8 @@ worlds:
       "infra/oldest/9091|*": {}
       "infra/oldest/9092|*": {}
       "infra/younger/9090|*": {}
+    TypedExtensionConfig:
+      "layout:infra/oldest/80": "single"
+      "layout:infra/oldest/9091": "single"
+      "layout:infra/oldest/9092": "single"
+      "layout:infra/younger/9090": "single"

@@ -107,3 +107,6 @@ worlds:
       "infra/b-older/80|*":
         "*":
           - "shop/r/0/0: prefix / -> shop/a/80"
+    TypedExtensionConfig:
+      "layout:infra/a-younger/81": "single"
+      "layout:infra/b-older/80": "single"

@@ -78,3 +78,5 @@ worlds:
           - "shop/newer/1/3: prefix /foo -> shop/a/80"
           - "shop/older/0/1: prefix / -> shop/a/80"
           - "shop/newer/0/0: prefix / -> shop/a/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

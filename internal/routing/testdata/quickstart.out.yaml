@@ -66,3 +66,5 @@ worlds:
         shop.example.com:
           - "shop/cart/0/0: prefix /cart -> shop/cart-v2/80*1 shop/cart/80*9"
           - "shop/cart/1/0: prefix /, x-canary=1 -> shop/cart-v2/80"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

@@ -121,8 +121,8 @@ worlds:
       infra/web/443:
         - "binds 127.0.0.1:10443"
         - "table infra/web/main by tls [a.example.com]"
-        - "table infra/web/infra/web/main by tls [b.example.com]"
-        - "table infra/web/infra/another/main by tls [c.example.com]"
+        - "table infra/web/infra/web/main by tls [b.example.com], discovers its manager"
+        - "table infra/web/infra/another/main by tls [c.example.com], discovers its manager"
       infra/web/80:
         - "binds 127.0.0.1:10080"
         - "table infra/web/80 by plain"
@@ -166,3 +166,7 @@ worlds:
     Secret:
       infra/one: "from Secret/infra/one"
       infra/two: "from Secret/infra/two"
+    TypedExtensionConfig:
+      "http:infra/web/infra/another/main": "from Gateway/infra/web, ListenerSet/infra/another"
+      "http:infra/web/infra/web/main": "from Gateway/infra/web, ListenerSet/infra/web"
+      "layout:infra/web/80": "single"

@@ -227,3 +227,12 @@ worlds:
       "infra/web/84|*": {}
       "infra/web/85|*": {}
       "infra/web/87|*": {}
+    TypedExtensionConfig:
+      "layout:infra/invalid/88": "single"
+      "layout:infra/web/80": "single"
+      "layout:infra/web/81": "single"
+      "layout:infra/web/82": "single"
+      "layout:infra/web/83": "single"
+      "layout:infra/web/84": "single"
+      "layout:infra/web/85": "single"
+      "layout:infra/web/87": "single"

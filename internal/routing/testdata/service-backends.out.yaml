@@ -73,3 +73,5 @@ worlds:
       "shop/web/80|*":
         "*":
           - "shop/both/0/0: prefix /both -> 500"
+    TypedExtensionConfig:
+      "layout:shop/web/80": "single"

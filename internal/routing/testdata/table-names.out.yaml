@@ -77,3 +77,6 @@ worlds:
           - "shop/plain/0/0: prefix /plain -> shop/a/80"
     Secret:
       infra/cert: "from Secret/infra/cert"
+    TypedExtensionConfig:
+      "layout:infra/web/.80": "single"
+      "layout:infra/web/80": "single"

@@ -116,3 +116,6 @@ worlds:
           - "else 421"
     Secret:
       infra/cert: "from Secret/infra/cert"
+    TypedExtensionConfig:
+      "layout:infra/clients/8080": "single"
+      "layout:infra/web/c": "single"

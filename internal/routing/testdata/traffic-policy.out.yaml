@@ -94,3 +94,5 @@ worlds:
           - "shop/cart/report/0: prefix /report -> shop/cart/80~shop/gateway, TrafficPolicy shop/gateway"
           - "shop/cart/broken/0: prefix /broken -> shop/cart/80~shop/gateway, within 10m0s, TrafficPolicy shop/gateway"
           - "shop/cart/login/0: prefix /login -> shop/cart/80, TrafficPolicy shop/login"
+    TypedExtensionConfig:
+      "layout:shop/web/80": "single"

@@ -104,3 +104,6 @@ worlds:
     ScopedRouteConfiguration:
       "infra/web/80|*": {}
       "infra/web/81|*": {}
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"
+      "layout:infra/web/81": "single"

@@ -88,3 +88,5 @@ worlds:
           - "shop/partly/0/0: prefix /ok -> shop/a/80"
         wholly.example.com:
           - "shop/wholly/0/0: prefix /both -> 500"
+    TypedExtensionConfig:
+      "layout:infra/web/80": "single"

@@ -9,7 +9,6 @@ import (
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/gateway"
@@ -52,6 +51,7 @@ func (l listener) scopes() []scope.Scope {
 // that the chains of all hosts share.
 type chain struct {
 	Table   key.Table
+	Set     key.Name // the ListenerSet of an HTTPS section; zero for the Gateway's own
 	Layer4  bool
 	Host    string // layer 4 only: the section's hostname
 	SNI     []string
@@ -118,6 +118,7 @@ func (tr *translator) sectionChain(c *incremental.Node, s gateway.Section, l lis
 		next.Layer4, next.Host = true, s.Host
 	}
 	if s.Terminates() {
+		next.Set = s.Set
 		tr.resolveTLS(c, s, &next, l, gw)
 	}
 	why := l.Rejected[s.ID()]
@@ -203,7 +204,7 @@ func (tr *translator) validateChain(s gateway.Section, l listener, ch chain, gw 
 	return condition.Problem{}
 }
 
-// chain converts a filter chain to the Envoy model. The caller sets PerHost.
+// chain converts a filter chain to the Envoy model. See also computeTableChain.
 func (tr *translator) chain(ch chain, gw resolvedGateway) envoy.Chain {
 	return envoy.Chain{
 		Name: ch.Table.Name, SNI: ch.SNI, AccessLog: tr.config.AccessLogPath, Collector: !tr.config.Collector.IsZero(), Port: ch.Table.Port.Port,
@@ -226,39 +227,4 @@ func (tr *translator) tableUsage(c *incremental.Node, k key.Table) table.Usage {
 		InUse: l.usesTable(k), Scopes: l.scopes(), RouteScopes: tr.parent.Get(c, k.Gateway).RouteScopes,
 		RetryBuffer: tr.gateway.Get(c, k.Gateway).RetryBuffer,
 	}
-}
-
-// computeEnvoyListener publishes the Envoy listener of a port, if it has a filter chain.
-func (tr *translator) computeEnvoyListener(c *incremental.Node, k key.Port) []resource.Name {
-	l, gw := tr.listener.Get(c, k), tr.gateway.Get(c, k.Gateway)
-	if len(l.Chains) == 0 {
-		return nil
-	}
-	if k.UDP {
-		return tr.publishUDP(c, l.Chains[0].Table, l, gw)
-	}
-	var chains []envoy.Chain
-	streams := unservedStreams(l)
-	for _, ch := range l.Chains {
-		if ch.Layer4 {
-			streams = append(streams, tr.streams(c, ch, gw)...)
-			continue
-		}
-		m := tr.chain(ch, gw)
-		m.PerHost = tr.tables.PerHost(c, ch.Table)
-		streams = append(streams, tr.addHostChains(c, ch.Table, &m)...)
-		chains = append(chains, m)
-	}
-	var put []resource.Name
-	for _, at := range slices.Backward(l.Sockets) { // the result holds the names in the active scope
-		m := tr.model(k, l, at.Port, chains, gw)
-		m.Streams = streams
-		quic, quicErr := withHTTP3(&m, l, at.Scope, gw)
-		r, err := m.Resource()
-		if err != nil || quicErr != nil { // not expected: the chains are valid and conflicts are already rejected
-			return nil
-		}
-		put = tr.put(c, at.Scope, append([]*resource.Resource{r, quic}, tr.clientCAs(c, k, l.Chains)...)...)
-	}
-	return put
 }

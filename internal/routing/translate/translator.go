@@ -23,6 +23,7 @@ package translate
 import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
@@ -155,6 +156,8 @@ type translator struct {
 	parent        *incremental.Collection[key.Name, parent]
 	routeParent   *incremental.Collection[key.Parent, route.Parent]
 	listener      *incremental.Collection[key.Port, listener]
+	tableChain    *incremental.Collection[key.Table, tableChain]
+	managers      *incremental.Collection[managersKey, envoy.Managers]
 	envoyListener *incremental.Collection[key.Port, []resource.Name]
 
 	resources      incremental.Output[Resource, *resource.Resource]
@@ -215,6 +218,8 @@ func (tr *translator) addCollections() {
 	tr.httpsListener = incremental.NewCollection(s, tr.computeHTTPSListener)
 	tr.hostTLS = incremental.NewCollection(s, tr.computeHostTLS)
 	tr.routes.TLS.PinKeys(tr.hostTLS)
+	tr.tableChain = incremental.NewCollection(s, tr.computeTableChain)
+	tr.managers = incremental.NewCollection(s, tr.computeManagers)
 	tr.envoyListener = incremental.NewCollection(s, tr.computeEnvoyListener)
 	tr.tcpProxy = incremental.NewCollection(s, tr.computeTCPProxy)
 	tr.layers = rtds.New(s, rtds.Config{

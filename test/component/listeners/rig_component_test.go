@@ -62,7 +62,11 @@ func start(t *testing.T, ports ...uint32) *rig {
 // startOn is like start with another bind address. dualStack means that the pod has an IPv6 address.
 func startOn(t *testing.T, address string, dualStack bool, ports ...uint32) *rig {
 	t.Helper()
-	binary := programs.Envoy(t)
+	return startPlane(t, address, dataplane.Config{DualStack: dualStack}, ports...)
+}
+
+func startPlane(t *testing.T, address string, plane dataplane.Config, ports ...uint32) *rig {
+	t.Helper()
 	w := &rig{t: t, offset: freeOffset(t, ports), statuses: map[object.Key]routing.Status{}, lastGood: map[object.Key]object.Object{}, created: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	w.accessLog = filepath.Join(t.TempDir(), "access.log")
 	var err error
@@ -76,9 +80,8 @@ func startOn(t *testing.T, address string, dualStack bool, ports ...uint32) *rig
 		t.Fatal(err)
 	}
 	var log strings.Builder
-	if w.plane, err = dataplane.Start(t.Context(), dataplane.Config{Envoy: binary, Log: &log, DualStack: dualStack}); err != nil {
-		t.Fatal(err)
-	}
+	plane.Envoy, plane.Log = programs.Envoy(t), &log
+	w.plane = must.Get(dataplane.Start(t.Context(), plane))(t)
 	t.Cleanup(func() {
 		if err := w.plane.Close(); err != nil && !t.Failed() {
 			t.Error(err)

@@ -42,6 +42,10 @@ func content(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) ([]
 		}
 	}
 	chains, err := m.Chains()
+	onlyLimit := len(chains) == 1 && len(m.Codings) == 0 && m.Edits == nil
+	if onlyLimit && options.MaxBodyBytes > 0 { // as on most Ingresses
+		chains[0] = chains[0].Small()
+	}
 	return chains, invalid("compression", err)
 }
 
