@@ -3,10 +3,8 @@ package envoyadmin
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
-	"time"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
@@ -32,7 +30,8 @@ func (c *Client) Warming(ctx context.Context) ([]resource.Name, error) {
 		}
 		typeURL, list, read := envoy.ClusterType, "dynamic_warming_clusters", warmingClusters
 		if st.Name == "listener_manager.total_listeners_warming" {
-			typeURL, list, read = envoy.ListenerType, "dynamic_listeners", warmingListeners
+			// Without the mask, Envoy would spend seconds on the JSON of a listener with many filter chains.
+			typeURL, list, read = envoy.ListenerType, "dynamic_listeners&mask=name,warming_state.version_info", warmingListeners
 		}
 		var dump struct {
 			Configs []json.RawMessage `json:"configs"`
@@ -48,23 +47,6 @@ func (c *Client) Warming(ctx context.Context) ([]resource.Name, error) {
 	}
 	slices.SortFunc(out, resource.Name.Compare)
 	return slices.Compact(out), nil
-}
-
-// DrainTime returns how long Envoy keeps the connections of a replaced filter chain open.
-func (c *Client) DrainTime(ctx context.Context) (time.Duration, error) {
-	var info struct {
-		Options struct {
-			DrainTime string `json:"drain_time"`
-		} `json:"command_line_options"`
-	}
-	if err := c.GetJSON(ctx, "/server_info", &info); err != nil {
-		return 0, err
-	}
-	d, err := time.ParseDuration(info.Options.DrainTime)
-	if err != nil {
-		return 0, fmt.Errorf("parse Envoy's drain time: %w", err)
-	}
-	return d, nil
 }
 
 // warmingClusters reads the name from an entry of dynamic_warming_clusters.

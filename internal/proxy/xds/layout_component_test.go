@@ -22,6 +22,8 @@ import (
 	"aether.io/aether/test/framework/wait"
 )
 
+const tableName = "ns/gw/80"
+
 // backend starts a server that responds with name, and returns its port.
 func backend(t *testing.T, name string) int {
 	t.Helper()
@@ -62,9 +64,10 @@ func (r *fixture) table(perHost bool, hosts map[string]string) {
 		star.VirtualHosts = append(star.VirtualHosts, v)
 	}
 	put(star)
+	put(envoy.Layout{Table: tableName, PerHost: perHost})
 	put(envoy.Listener{
 		Name: tableName, Address: "127.0.0.1", Port: uint32(r.port),
-		Chains: []envoy.Chain{{Name: tableName, PerHost: perHost}},
+		Chains: []envoy.Chain{{Name: tableName, FollowsLayout: true}},
 	})
 }
 
@@ -90,7 +93,7 @@ func (r *fixture) scopes(admin *envoyadmin.Client) int {
 }
 
 func TestLayoutChangeKeepsRoutingOnExistingConnections(t *testing.T) {
-	r := newFixture(t, "--drain-time-s", "2")
+	r := newFixture(t, "--drain-time-s", "0")
 	few := map[string]string{"f.ft.com": "ns/exact/80", "*.ft.com": "ns/wild/80", "*": "ns/any/80"}
 	for _, name := range []string{"exact", "wild", "any"} {
 		r.cluster("ns/" + name + "/80")
@@ -110,10 +113,10 @@ func TestLayoutChangeKeepsRoutingOnExistingConnections(t *testing.T) {
 	defer clients.Wait()
 	defer cancel()
 	var answers atomic.Int64
-	for i := range 6 {
-		clients.Go(func() { r.requestContinuously(ctx, i%2 == 1, &answers) })
-	}
 	more := func() {
+		for _, h2 := range []bool{false, true} { // some connections start in each layout
+			clients.Go(func() { r.requestContinuously(ctx, h2, &answers) })
+		}
 		from := answers.Load()
 		wait.Until(r.t, "answers", func() bool { return answers.Load() > from+200 })
 	}
@@ -130,16 +133,21 @@ func TestLayoutChangeKeepsRoutingOnExistingConnections(t *testing.T) {
 	}
 }
 
-// requestContinuously sends requests on one connection, reconnects when Envoy closes it, and checks which
-// backend responds. Connection errors are ignored, because Envoy closes connections that outlive the
-// drain time.
+// requestContinuously sends requests on one connection, which must stay open, and checks which backend responds.
 func (r *fixture) requestContinuously(ctx context.Context, h2 bool, answers *atomic.Int64) {
 	tr := &http.Transport{MaxConnsPerHost: 1, Protocols: new(http.Protocols)}
+	var dials atomic.Int64
+	tr.DialContext = func(dialing context.Context, network, address string) (net.Conn, error) {
+		if dials.Add(1) > 1 && ctx.Err() == nil {
+			r.t.Error("Envoy closed a connection")
+		}
+		return new(net.Dialer).DialContext(dialing, network, address)
+	}
 	tr.Protocols.SetHTTP1(!h2)
 	tr.Protocols.SetUnencryptedHTTP2(h2)
 	defer tr.CloseIdleConnections()
 	client := &http.Client{Transport: tr, Timeout: 20 * time.Second}
-	want := map[string]string{"f.ft.com": "exact", "F.ft.com:80": "exact", "x.ft.com": "wild", "other.test": "any"}
+	want := map[string]string{"f.ft.com": "exact", "F.ft.com:80": "exact", "x.ft.com": "wild", "X.ft.com.": "wild", "other.test": "any"}
 	for ctx.Err() == nil {
 		for host, name := range want {
 			req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/", r.port), http.NoBody)

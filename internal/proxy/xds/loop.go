@@ -23,9 +23,6 @@ const (
 	// replyTimeout is how long Envoy may take to ACK or NACK a response that warming cannot delay. The
 	// stream is then closed, and Envoy reconnects with fresh protocol state.
 	replyTimeout = time.Minute
-	// defaultDrainTime is Envoy's default for --drain-time-s.
-	defaultDrainTime = 10 * time.Minute
-	minDrainTime     = time.Second
 	// maxPendingBytes limits the total size of the names reported as pending while Envoy is down, so that
 	// the report to the controller fits in one message.
 	maxPendingBytes = 256 << 10
@@ -56,11 +53,7 @@ type loop struct {
 	pollStartedAt uint64
 	adminFailing  bool // the last admin request failed, which has been logged
 
-	envoyDrainTime     time.Duration // Envoy's drain time; negative if unknown
-	due                []string      // scopes to release when the drained timer fires; nil if it is stopped
-	drainTimeRequested bool          // the drain time was requested for these scopes
-
-	tick, repoll, retry, drained             *time.Timer
+	tick, repoll, retry                      *time.Timer
 	ticking, repollScheduled, retryScheduled bool
 	pollBackoff, retryBackoff                backoff.Backoff
 }
@@ -75,7 +68,7 @@ func newLoop(s *Server, tracker *delta.Tracker, store *lastgood.Store) *loop {
 		Server: s, tracker: tracker, store: store,
 		current: resource.Observed{Version: s.image.Version, Outcome: resource.Outcome{Refused: tracker.Rejected()}, Mesh: s.mesh.trust()},
 		polls:   make(chan pollRequest, 1), results: make(chan pollResult, 1),
-		tick: stopped(), repoll: stopped(), retry: stopped(), drained: stopped(), envoyDrainTime: -1,
+		tick: stopped(), repoll: stopped(), retry: stopped(),
 		pollBackoff: backoff.Exact(minPollDelay, maxPollDelay), retryBackoff: backoff.Exact(minRetryDelay, maxRetryDelay),
 	}
 }
@@ -107,9 +100,6 @@ func (l *loop) run(ctx context.Context) {
 		case <-l.retry.C:
 			l.retryScheduled = false
 			l.tracker.Retry()
-		case <-l.drained.C:
-			l.tracker.Release(l.due)
-			l.due, l.drainTimeRequested = nil, false
 		case <-l.tick.C:
 			l.ticking = false
 			l.checkStalled(ctx)
@@ -124,7 +114,6 @@ func (l *loop) open(st *stream) {
 	}
 	l.stream, l.disconnected, l.lastActivity = st, false, l.cfg.Now()
 	l.firstCommit, l.current.Configured = time.Time{}, false // this may be a new, unconfigured Envoy
-	l.envoyDrainTime, l.drainTimeRequested = -1, false
 	l.current.EnvoyConnected = true
 	l.met.connects.Inc()
 	l.tracker.Open()
@@ -219,30 +208,7 @@ func (l *loop) advance(ctx context.Context) {
 		l.retryScheduled = true
 		l.retry.Reset(l.retryBackoff.Next())
 	}
-	l.drain(ctx)
 	l.publish(settled)
-}
-
-// drain schedules the release of retained scopes after Envoy's drain time. Scopes retained while the
-// timer runs join the next round, so none waits more than twice the drain time.
-func (l *loop) drain(ctx context.Context) {
-	if l.due == nil && l.tracker.HasRetained() {
-		l.due = l.tracker.Retained()
-		l.drained.Reset(l.drainTime())
-		l.log.LogAttrs(ctx, slog.LevelInfo, "retaining removed route scopes until their connections have drained",
-			slog.Int(logkey.Count, len(l.due)))
-	}
-	if l.due != nil && l.envoyDrainTime < 0 && !l.drainTimeRequested && !l.polling {
-		l.drainTimeRequested = true
-		l.startPoll()
-	}
-}
-
-func (l *loop) drainTime() time.Duration {
-	if l.envoyDrainTime < 0 {
-		return defaultDrainTime
-	}
-	return max(l.envoyDrainTime, minDrainTime)
 }
 
 // settle commits once a poll shows that the accepted listeners are serving, or the warming timeout has
@@ -346,7 +312,7 @@ func (l *loop) startPoll() {
 		return
 	}
 	l.polling, l.pollStartedAt = true, l.tracker.ListenerReplies()
-	l.polls <- pollRequest{ports: l.tracker.Ports(), alive: l.stream != nil, drain: l.drainTimeRequested && l.envoyDrainTime < 0} // never blocks: capacity is 1 and no poll is outstanding
+	l.polls <- pollRequest{ports: l.tracker.Ports(), alive: l.stream != nil} // never blocks: capacity is 1 and no poll is outstanding
 }
 
 func (l *loop) handlePoll(ctx context.Context, v pollResult) {
@@ -358,12 +324,6 @@ func (l *loop) handlePoll(ctx context.Context, v pollResult) {
 		l.log.LogAttrs(ctx, slog.LevelWarn, "cannot determine which ports are bound", slog.Any(logkey.Error, v.portErr))
 	}
 	l.adminFailing = v.err != nil
-	if v.drain >= 0 && l.stream != nil {
-		l.envoyDrainTime = v.drain
-		if l.due != nil {
-			l.drained.Reset(l.drainTime())
-		}
-	}
 	var clusters []string
 	for _, n := range v.warming {
 		if n.TypeURL == envoy.ClusterType {

@@ -2,7 +2,6 @@ package xds
 
 import (
 	"context"
-	"time"
 
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/envoyadmin"
@@ -12,7 +11,6 @@ import (
 type pollRequest struct {
 	ports []uint32 // ports of the accepted listeners
 	alive bool     // Envoy is connected, so its admin API can be queried
-	drain bool     // also fetch Envoy's drain time
 }
 
 type pollResult struct {
@@ -21,7 +19,6 @@ type pollResult struct {
 	bound   []uint32
 	err     error // admin API error; warming is then unknown
 	portErr error
-	drain   time.Duration // negative if unknown
 }
 
 // poll runs checks one at a time until ctx is done, so that their I/O never blocks the event loop.
@@ -33,24 +30,12 @@ func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results cha
 		case <-ctx.Done():
 			return
 		case q := <-polls:
-			v := pollResult{request: q, drain: -1}
+			v := pollResult{request: q}
 			if q.alive && s.cfg.AdminSocket != "" {
 				v.warming, v.err = admin.Warming(ctx)
-				if q.drain {
-					v.drain = drainTime(ctx, admin)
-				}
 			}
 			v.bound, v.portErr = envoyadmin.Listening(q.ports)
 			results <- v // never blocks: capacity is 1 and only one request is outstanding
 		}
 	}
-}
-
-// drainTime returns Envoy's drain time, or a negative value if it is unavailable.
-func drainTime(ctx context.Context, admin *envoyadmin.Client) time.Duration {
-	d, err := admin.DrainTime(ctx)
-	if err != nil {
-		return -1
-	}
-	return d
 }

@@ -32,7 +32,7 @@ var ErrStopped = errors.New("local xDS server has stopped")
 // Config configures a Server.
 type Config struct {
 	Socket      string // Unix socket that Envoy's xDS cluster connects to; its directory must exist
-	AdminSocket string // Envoy's admin socket; if empty, warming resources and the drain time are unknown
+	AdminSocket string // Envoy's admin socket; if empty, warming resources are unknown
 	StateDir    string // dedicated directory for the last known good configuration; empty disables persistence
 	DualStack   bool   // listeners on 0.0.0.0 also accept IPv6; must not change while Envoy runs
 	// LimitBuffers bounds the kernel memory of the connections that listeners accept.

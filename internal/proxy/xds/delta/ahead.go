@@ -33,7 +33,8 @@ func (s *state) explains(name, claimed string) bool {
 	is := func(r *resource.Resource) bool { return r != nil && strings.HasSuffix(claimed, version(r.Hash)) }
 	e := s.entries[name]
 	if e == nil {
-		return s.kind == kind.Scopes || strings.HasSuffix(claimed, version(absent)) // a retained scope, or a placeholder
+		placeholder := strings.HasSuffix(claimed, version(absent))
+		return placeholder || s.kind == kind.Scopes || kind.OutlivesRemoval(s.kind, name) // Envoy can also list a removed scope
 	}
 	return is(e.want) || is(e.live)
 }

@@ -111,7 +111,9 @@ func (s *state) touch(name string, force bool) {
 	t := s.entries[name].target()
 	have, known := s.have[name]
 	_, asked := s.names[name]
+	_, claimed := s.claimed[name]
 	switch {
+	case t == nil && (known || claimed) && kind.OutlivesRemoval(s.kind, name):
 	case !s.subscribed, s.kind.Named() && !asked && !force, !asked && !known && s.onDemand(name):
 	case force && (t != nil || s.kind.Named()):
 		s.dirty[name] = true

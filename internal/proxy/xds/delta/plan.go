@@ -21,8 +21,7 @@ const (
 // filter or listener waits until Envoy has every cluster it refers to. Each kind waits for the ACK or
 // NACK of its previous response.
 //
-// Removals follow in reverse order, one kind at a time. Scopes that draining connections may use are
-// retained; see retainScopes.
+// Removals follow in reverse order, one kind at a time.
 func (b *Tracker) Next() []*discoveryv3.DeltaDiscoveryResponse {
 	if !b.serving() {
 		return nil
@@ -34,7 +33,6 @@ func (b *Tracker) Next() []*discoveryv3.DeltaDiscoveryResponse {
 		}
 	}
 	if b.readyForRemovals() {
-		b.retainScopes()
 		for _, k := range []kind.Kind{kind.Listeners, kind.Filters, kind.Scopes, kind.Clusters, kind.Endpoints, kind.Secrets, kind.Runtime} {
 			if t := b.kinds[k].takeRemovals(); t != nil {
 				return append(out, b.send(k, t))

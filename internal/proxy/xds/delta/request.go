@@ -78,6 +78,7 @@ func (b *Tracker) Request(req *discoveryv3.DeltaDiscoveryRequest) []resource.Rej
 	for _, n := range req.GetResourceNamesUnsubscribe() {
 		delete(s.names, n)
 		delete(s.have, n)
+		delete(s.claimed, n)
 		delete(s.dirty, n)
 		s.touch(n, false)
 	}
@@ -215,8 +216,6 @@ func (s *state) forget(names []string) {
 		delete(s.have, n)
 		delete(s.claimed, n)
 		delete(s.tainted, n)
-		delete(s.retained, n)
-		delete(s.released, n)
 		s.touch(n, false)
 	}
 }

@@ -53,8 +53,6 @@ type state struct {
 	have       map[string]resource.Hash // hash accepted on this stream, or absent or unknown
 	dirty      map[string]bool          // to be sent; true forces a resend even if Envoy has it
 	removals   map[string]struct{}      // to be removed
-	retained   map[string]struct{}      // to be removed after connections drain; see retainScopes
-	released   map[string]struct{}      // retained scopes whose drain time has passed
 	groups     [][]string               // parts of a rejected response, queued for bisection
 	inflight   []*batch                 // sent and awaiting an ACK or NACK, oldest first
 }
@@ -104,7 +102,6 @@ func (s *state) reset() {
 	s.subscribed, s.answered, s.groups, s.inflight, s.claimed = false, false, nil, nil, nil
 	s.names, s.have = map[string]struct{}{}, map[string]resource.Hash{}
 	s.dirty, s.removals = map[string]bool{}, map[string]struct{}{}
-	s.retained, s.released = map[string]struct{}{}, map[string]struct{}{}
 }
 
 // Restore loads the last known good state. Call it before any other method.
@@ -201,11 +198,6 @@ func (b *Tracker) want(n resource.Name, r *resource.Resource) {
 	e.want = r
 	b.syncRejections(s, n.Name)
 	s.touch(n.Name, false)
-	delete(s.retained, n.Name)
-	delete(s.released, n.Name)
-	if k == kind.Listeners {
-		b.reconsider()
-	}
 }
 
 func (b *Tracker) wanted(n resource.Name) *resource.Resource {

@@ -332,6 +332,31 @@ func TestFilterWaitsForItsCluster(t *testing.T) {
 	}
 }
 
+func TestDrainingChainKeepsItsRemovedFilter(t *testing.T) {
+	layout, err := envoy.Layout{Table: "ns/gw/1"}.Resource()
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, s := newFixture(t, 1), set{}
+	s.put(layout)
+	b.tracker.Update(b.diff(s, true))
+	b.connect()
+	b.envoy.subscribe(kind.Filters, layout.Name.Name)
+	b.settle()
+
+	b.sent = nil
+	b.tracker.Update(b.diff(set{}, false))
+	b.settle()
+	b.connect()
+	b.envoy.subscribe(kind.Filters, layout.Name.Name, "layout:unknown")
+	b.settle()
+	got := slices.DeleteFunc(b.sent, func(s string) bool { return !strings.HasPrefix(s, "filter") })
+	// Without an answer for the filter that Envoy never had, its listener would warm forever.
+	if want := []string{"filter layout:unknown"}; !slices.Equal(got, want) {
+		t.Errorf("sent %q, want %q", got, want)
+	}
+}
+
 // With b invalid scopes out of n, bisection must reject exactly those and apply the rest, in about
 // b·log n responses.
 func TestBisect(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -98,16 +97,9 @@ func ScopesOf(listener *resource.Resource) []string {
 	return slices.Compact(out)
 }
 
-// LookupKeys returns two patterns for use with Mentions. own occurs in listeners that can look up the scope.
-// other occurs in listeners that use the same route table in its other layout (one scope, or one per
-// host). Both are nil if no listener can look up the scope.
-func LookupKeys(scope string) (own, other []byte) {
-	a, b := hcm.Lookup(scope)
-	if a == "" {
-		return nil, nil
-	}
-	return Field(a), Field(b)
-}
+// OutlivesRemoval reports whether Envoy must keep a removed resource until it unsubscribes. The connections of a
+// draining filter chain still use its connection manager.
+func OutlivesRemoval(k Kind, name string) bool { return k == Filters && envoy.ServesHTTP(name) }
 
 // Field returns name as a length-prefixed protobuf string, which is how any encoded message refers to
 // it.
