@@ -16,11 +16,15 @@ import (
 // heldConnections is the number of connections of each kind that stay open while certificates are added.
 const heldConnections = 30
 
+// minSamples is the number of new hosts that a series has even if it exceeds -adding.
+const minSamples = 3
+
 // ingressSide is one way to serve the hosts, with its results.
 type ingressSide struct {
 	*ingress.Server
 	name         string
 	live         map[bool][]time.Duration // time until each new host was live, by whether it has its own certificate
+	endpoints    []time.Duration          // the slowest endpoint change during each new certificate
 	held, closed int                      // connections of other hosts while certificates were added
 	started      memory                   // after the start
 	ended        memory                   // after all measurements
@@ -109,11 +113,16 @@ func ingressCost(ctx context.Context, o options) error {
 	return traefikErr
 }
 
-// addHosts times new hosts without and then with a certificate. It counts the connections that the certificates close.
+// addHosts times new hosts without and then with a certificate.
 func addHosts(ctx context.Context, o options, hosts *ingress.Hosts, sides ...*ingressSide) error {
 	if err := addSeries(ctx, o, hosts, false, sides, nil); err != nil {
 		return err
 	}
+	return addCertificates(ctx, o, hosts, sides)
+}
+
+// addCertificates times new hosts with a certificate, and counts the connections that they close.
+func addCertificates(ctx context.Context, o options, hosts *ingress.Hosts, sides []*ingressSide) error {
 	var held []*ingress.Connections
 	for _, s := range sides {
 		connections, err := s.Connect(ctx, hosts, heldConnections)
@@ -139,7 +148,7 @@ func addHosts(ctx context.Context, o options, hosts *ingress.Hosts, sides ...*in
 // addSeries adds hosts to every side, in the order AB, BA, AB and so on. It ends early after o.adding, because a side may need
 // many seconds for each host. It uses the held connections after each addition.
 func addSeries(ctx context.Context, o options, hosts *ingress.Hosts, ownCertificate bool, sides []*ingressSide, held []*ingress.Connections) error {
-	for i, began := 0, time.Now(); i < o.edits && time.Since(began) < o.adding; i++ {
+	for i, began := 0, time.Now(); i < o.edits && (i < minSamples || time.Since(began) < o.adding); i++ {
 		host, err := hosts.Next(ownCertificate)
 		if err != nil {
 			return err
@@ -150,7 +159,10 @@ func addSeries(ctx context.Context, o options, hosts *ingress.Hosts, ownCertific
 			if err != nil {
 				return fmt.Errorf("%s: %w\n%s", s.name, err, s.Logs())
 			}
-			s.live[ownCertificate] = append(s.live[ownCertificate], took)
+			s.live[ownCertificate] = append(s.live[ownCertificate], took.Live)
+			if took.Endpoint > 0 {
+				s.endpoints = append(s.endpoints, took.Endpoint)
+			}
 			for j, connections := range held {
 				if err := connections.Use(); err != nil {
 					return fmt.Errorf("%s: %w", sides[j].name, err)

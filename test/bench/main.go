@@ -30,6 +30,7 @@ const (
 // options holds the command's flags.
 type options struct {
 	aetherctl, envoy, nginx, cluster, only, baseline, plots string
+	release, sides, cases                                   string
 	edits, writers, routes, largest, rounds, proxies        int
 	ingresses                                               int
 	outage, resting, adding                                 time.Duration
@@ -60,6 +61,7 @@ func main() {
   policy      CPU time per request of a route without a policy, next to routes with policies
   auth        CPU time per request with a password, a session, a token or an hourly limit, next to an open route
   ingress     new hosts, memory and CPU time per request with many Ingresses, beside HTTPRoutes and Traefik (needs micromamba)
+  release     new certificates, endpoint changes, memory, new routes and CPU time per request, beside the latest release
   burst       status writes when many routes are created at once
   rest        the controller's CPU and memory use with many routes
   meshconfig  propagation of MeshConfig edits to simulated proxies (not with -cluster)
@@ -67,10 +69,12 @@ func main() {
   scale       a node in a mesh of 50,000 pods and a registrar in one of 10,000, and both at one tenth (needs root)`)
 	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
 	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
-	flag.StringVar(&o.baseline, "baseline", "", "released version or git revision to compare with (default: the first release)")
+	flag.StringVar(&o.baseline, "baseline", "", "version or git revision to compare with (default: the first release; release: the latest)")
+	flag.StringVar(&o.sides, "sides", allSides, "release: comma-separated sides to run")
+	flag.StringVar(&o.cases, "cases", allCases, "release: comma-separated cases to run")
 	flag.IntVar(&o.routes, "routes", existing, "routes, edits: number of existing routes")
 	flag.IntVar(&o.largest, "largest", 30000, "standalone, memory: largest number of routes")
-	flag.IntVar(&o.ingresses, "ingresses", 10000, "ingress: number of existing Ingresses; three in ten have their own certificate")
+	flag.IntVar(&o.ingresses, "ingresses", 10000, "ingress, release: number of existing hosts; three in ten have their own certificate")
 	flag.StringVar(&o.plots, "plots", "", "standalone: directory for SVG plots of the results (default: no plots)")
 	flag.BoolVar(&o.gatewayPolicy, "gateway-policy", false, "standalone: attach a rate limit to the Gateway, which the released revision and the floor lack")
 	flag.BoolVar(&o.exact, "exact", false, "proxy: measure only an exact hostname with Single scopes")
@@ -78,7 +82,7 @@ func main() {
 	flag.IntVar(&o.proxies, "proxies", 2000, "fleet: number of simulated proxies")
 	flag.DurationVar(&o.outage, "outage", 5*time.Second, "fleet: time between killing and restarting the controller")
 	flag.DurationVar(&o.resting, "resting", time.Minute, "rest: duration of the measurement with changes; the idle one takes half as long")
-	flag.DurationVar(&o.adding, "adding", 45*time.Second, "ingress: time after which a series of new hosts ends before -edits")
+	flag.DurationVar(&o.adding, "adding", 45*time.Second, "ingress, release: time after which a series of new hosts ends before -edits")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := runAll(ctx, o)
@@ -99,10 +103,18 @@ func runAll(ctx context.Context, o options) error {
 	if min(o.resting, o.adding) < time.Second {
 		return errors.New("-resting and -adding must be at least 1s")
 	}
-	all := "standalone,collector,proxy,tls,routes,edits,ingress,memory,burst,rest,meshconfig,fleet,scale"
+	if err := errors.Join(checkList("-sides", o.sides, allSides), checkList("-cases", o.cases, allCases)); err != nil {
+		return err
+	}
+	// The measured programs would inherit a GOGC that is meant for the compiler, and stop pacing their garbage collection.
+	if err := os.Unsetenv("GOGC"); err != nil {
+		return err
+	}
+	all := "standalone,collector,proxy,tls,routes,edits,ingress,release,memory,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
 		all = "standalone,routes,policy"
 	}
+	o.release = cmp.Or(o.baseline, build.LatestRelease().Version)
 	o.baseline = cmp.Or(o.baseline, build.FirstRelease().Version)
 	names, known := strings.Split(cmp.Or(o.only, all), ","), benchmarks(o)
 	for _, name := range names {
@@ -135,6 +147,7 @@ func benchmarks(o options) map[string]benchmark {
 	all := map[string]benchmark{
 		"standalone": growth, "proxy": proxyCost, "tls": tlsCost, "prices": prices, "policy": policyCost, "auth": authCost, "scale": scale,
 		"ingress":   ingressCost,
+		"release":   releaseCost,
 		"collector": func(ctx context.Context, o options) error { return withCollectors(ctx, o.envoy) },
 	}
 	for _, name := range []string{"routes", "edits", "memory", "burst", "rest", "meshconfig", "fleet"} {

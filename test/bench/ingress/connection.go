@@ -24,6 +24,7 @@ type connection struct {
 	host   string
 	conn   net.Conn
 	reader *bufio.Reader
+	body   string // of the last response
 }
 
 func (s *Server) connect(ctx context.Context, h Host, secure bool) (*connection, error) {
@@ -52,9 +53,11 @@ func (c *connection) get() error {
 		return err
 	}
 	defer resp.Body.Close()
-	if _, err := io.Copy(io.Discard, resp.Body); err != nil {
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
 		return err
 	}
+	c.body = string(body)
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s: %w %d", c.host, errStatus, resp.StatusCode)
 	}

@@ -104,6 +104,9 @@ func (h *Hosts) Sample(n int, ownCertificate bool) []Host {
 	return sample
 }
 
+// WithCertificate returns the initial hosts that have their own certificate.
+func (h *Hosts) WithCertificate() []Host { return h.Sample(len(h.Initial), true) }
+
 func namespace(i int) string { return fmt.Sprintf("team-%d", i) }
 
 func template(commonName string) *x509.Certificate {

@@ -10,25 +10,47 @@ import (
 	"aether.io/aether/test/bench/rig"
 )
 
-// Add creates the objects of a host on the idle server, and returns the time until the host is live. The host's Secret
-// is created beforehand.
-func (s *Server) Add(ctx context.Context, h Host) (time.Duration, error) {
+// Addition holds the times that were measured for a new host.
+type Addition struct {
+	Live     time.Duration // until the host was live
+	Endpoint time.Duration // of the slowest endpoint change meanwhile; 0 if there was none
+}
+
+// Add creates the objects of a host on the idle server, and waits until the host is live. The host's Secret is created beforehand.
+func (s *Server) Add(ctx context.Context, h Host) (took Addition, err error) {
 	if err := s.createSecret(ctx, h); err != nil {
-		return 0, err
+		return took, err
 	}
 	if err := s.AwaitIdle(ctx); err != nil {
-		return 0, err
+		return took, err
 	}
+	add := func() (err error) {
+		took.Live, err = s.timeHost(ctx, h)
+		return err
+	}
+	if s.ChangeEndpoints && h.OwnCertificate() {
+		took.Endpoint, err = s.changeEndpointsDuring(ctx, add)
+	} else {
+		err = add()
+	}
+	if err != nil {
+		return took, err
+	}
+	return took, s.AwaitIdle(ctx)
+}
+
+// timeHost creates the objects of a host, and returns the time until it is live with every protocol.
+func (s *Server) timeHost(ctx context.Context, h Host) (time.Duration, error) {
 	objects, created, began := s.objects(h), make(chan error, 1), time.Now()
 	go func() {
 		created <- s.rig.API.CreateAll(ctx, len(objects), func(i int) rig.Object { return objects[i] })
 	}()
 	err := s.awaitLive(ctx, h)
-	took := time.Since(began)
-	if err := errors.Join(<-created, err); err != nil {
-		return 0, err
+	if err == nil {
+		err = s.awaitHTTP3(ctx, h, began)
 	}
-	return took, s.AwaitIdle(ctx)
+	took := time.Since(began)
+	return took, errors.Join(<-created, err)
 }
 
 // awaitAll waits until every host is live.
@@ -41,7 +63,7 @@ func (s *Server) awaitAll(ctx context.Context, hosts []Host) error {
 }
 
 // awaitLive waits for a host's first 200 response. A host with its own certificate must give it over HTTPS, with that
-// certificate. The pauses between attempts add up to 2% to the time.
+// certificate.
 func (s *Server) awaitLive(ctx context.Context, h Host) error {
 	var c *connection
 	defer func() { c.close() }()
@@ -60,12 +82,17 @@ func (s *Server) awaitLive(ctx context.Context, h Host) error {
 			c.close()
 			c = nil
 		}
-		waited := time.Since(began)
-		if waited > waitTimeout {
-			return fmt.Errorf("%s is not live after %s: %w", h.Name, waitTimeout, err)
-		}
-		if err := run.Sleep(ctx, max(500*time.Microsecond, waited/50)); err != nil {
-			return err
+		if stopped := pause(ctx, began); stopped != nil {
+			return fmt.Errorf("%s is not live: %w: %w", h.Name, stopped, err)
 		}
 	}
+}
+
+// pause separates two attempts, and adds up to 2% to the time since began. It fails after waitTimeout.
+func pause(ctx context.Context, began time.Time) error {
+	waited := time.Since(began)
+	if waited > waitTimeout {
+		return fmt.Errorf("timed out after %s", waitTimeout)
+	}
+	return run.Sleep(ctx, max(500*time.Microsecond, waited/50))
 }

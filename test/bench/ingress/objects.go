@@ -66,6 +66,17 @@ func gateway() *gatewayv1.Gateway {
 	}}
 }
 
+// gatewayWithHTTP3 is like gateway, but also returns parameters that enable HTTP/3.
+func gatewayWithHTTP3() []rig.Object {
+	parameters := &configv1.GatewayParameters{ObjectMeta: meta(rig.Namespace, gatewayName)}
+	parameters.Spec.Clients = &configv1.ClientPolicy{HTTP3: &configv1.HTTP3{Enabled: ptr.To(true)}}
+	gw := gateway()
+	gw.Spec.Infrastructure = &gatewayv1.GatewayInfrastructure{
+		ParametersRef: &gatewayv1.LocalParametersReference{Group: configv1.GroupName, Kind: "GatewayParameters", Name: gatewayName},
+	}
+	return []rig.Object{parameters, gw}
+}
+
 // aetherClass returns the IngressClass and its parameters, which select the dialect IngressNginx.
 func aetherClass() []rig.Object {
 	return []rig.Object{

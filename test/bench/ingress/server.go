@@ -25,6 +25,14 @@ const (
 // Server is a proxy that serves the hosts, with its controller and its API server.
 type Server struct {
 	HTTP, HTTPS string // host:port
+	// ChangeEndpoints makes Add time endpoint changes of an existing host while it adds a certificate.
+	ChangeEndpoints bool
+
+	http3 bool
+	quic  string // host:port, if http3 is set
+
+	existing              Host         // the host whose endpoint changes
+	backend, otherBackend *rig.Backend // its current and its next endpoint
 
 	rig     *rig.Rig
 	dir     string
@@ -36,13 +44,19 @@ type Server struct {
 // StartIngresses serves the hosts as Ingresses on Aether, with the dialect IngressNginx. It sets c.Dir.
 func StartIngresses(ctx context.Context, c rig.Config, hosts *Hosts) (*Server, error) {
 	s := &Server{objects: asIngress}
-	return s.startAether(ctx, c, hosts, aetherClass())
+	return s.startAether(ctx, c, hosts, append(aetherClass(), gateway()))
+}
+
+// StartIngressesWithHTTP3 is like StartIngresses, but a new host is live only once it also answers over HTTP/3.
+func StartIngressesWithHTTP3(ctx context.Context, c rig.Config, hosts *Hosts) (*Server, error) {
+	s := &Server{objects: asIngress, http3: true}
+	return s.startAether(ctx, c, hosts, append(aetherClass(), gatewayWithHTTP3()...))
 }
 
 // StartHTTPRoutes serves the hosts as HTTPRoutes and ListenerSets on Aether. It sets c.Dir.
 func StartHTTPRoutes(ctx context.Context, c rig.Config, hosts *Hosts) (*Server, error) {
 	s := &Server{objects: asHTTPRoute}
-	return s.startAether(ctx, c, hosts, nil)
+	return s.startAether(ctx, c, hosts, []rig.Object{gateway()})
 }
 
 // StartTraefik serves the hosts as Ingresses with Traefik's ingress-nginx provider.
@@ -65,7 +79,7 @@ func StartTraefik(ctx context.Context, program string, hosts *Hosts) (*Server, e
 	})
 }
 
-func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, class []rig.Object) (*Server, error) {
+func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, shared []rig.Object) (*Server, error) {
 	pair, err := hosts.issue("default.example.com")
 	if err != nil {
 		return nil, err
@@ -73,7 +87,7 @@ func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, cl
 	c.EnvoyFlags = []string{"--drain-strategy", "immediate", "--drain-time-s", fmt.Sprint(drainTime.Seconds())}
 	return s.start(ctx, c, hosts, func() error {
 		s.settle = s.rig.StatusesWritten
-		if err := s.create(ctx, append(class, secret(rig.Namespace, defaultCertificate, pair), gateway())); err != nil {
+		if err := s.create(ctx, append(shared, secret(rig.Namespace, defaultCertificate, pair))); err != nil {
 			return err
 		}
 		kubeconfig, err := s.rig.Server().As(s.rig.User)
@@ -88,6 +102,11 @@ func (s *Server) startAether(ctx context.Context, c rig.Config, hosts *Hosts, cl
 		}
 		if s.HTTP, err = s.rig.Reach(ctx, gatewayName); err != nil {
 			return err
+		}
+		if s.http3 {
+			if s.quic, err = s.rig.UDPListener(ctx, gatewayName, 443); err != nil {
+				return err
+			}
 		}
 		s.HTTPS, err = s.rig.Listener(ctx, gatewayName, 443)
 		return err
@@ -109,6 +128,7 @@ func (s *Server) start(ctx context.Context, c rig.Config, hosts *Hosts, launch f
 		func() error { return s.populate(ctx, hosts) },
 		launch,
 		func() error { return s.awaitAll(ctx, hosts.Initial) },
+		func() error { return s.awaitHTTP3(ctx, s.existing, time.Now()) },
 		func() error { return s.AwaitIdle(ctx) },
 	} {
 		if err := step(); err != nil {
@@ -120,8 +140,13 @@ func (s *Server) start(ctx context.Context, c rig.Config, hosts *Hosts, launch f
 	return s, nil
 }
 
-func (s *Server) populate(ctx context.Context, hosts *Hosts) error {
-	err := rig.Each(ctx, hosts.Namespaces, func(ctx context.Context, i int) error { return s.create(ctx, tenant(namespace(i), s.rig.Backend)) })
+func (s *Server) populate(ctx context.Context, hosts *Hosts) (err error) {
+	s.existing = hosts.Initial[len(hosts.Initial)-1]
+	s.backend = s.rig.Backend
+	if s.otherBackend, err = s.rig.AddBackend("other"); err != nil {
+		return err
+	}
+	err = rig.Each(ctx, hosts.Namespaces, func(ctx context.Context, i int) error { return s.create(ctx, tenant(namespace(i), s.backend)) })
 	if err != nil {
 		return err
 	}

@@ -13,10 +13,12 @@ import (
 type Backend struct {
 	IP   string
 	Port int32
+	Body string // of every response
 	srv  *http.Server
 }
 
-func startBackend() (*Backend, error) {
+// AddBackend starts a backend, which runs until Close.
+func (r *Rig) AddBackend(body string) (*Backend, error) {
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {
 		return nil, err
@@ -30,11 +32,12 @@ func startBackend() (*Backend, error) {
 		if err != nil {
 			return nil, err
 		}
-		b := &Backend{IP: ip.String(), Port: int32(l.Addr().(*net.TCPAddr).Port)}
+		b := &Backend{IP: ip.String(), Port: int32(l.Addr().(*net.TCPAddr).Port), Body: body}
 		b.srv = &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, "served")
+			_, _ = io.WriteString(w, body)
 		})}
 		go func() { _ = b.srv.Serve(l) }() // ends with close
+		r.stop = append(r.stop, b.close)
 		return b, nil
 	}
 	return nil, errors.New("the backend needs a non-loopback IPv4 address, and this host has none")

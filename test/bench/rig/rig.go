@@ -126,11 +126,8 @@ func (r *Rig) attach(config *rest.Config) error {
 	if r.API, err = newAPI(config); err != nil {
 		return err
 	}
-	if r.Backend, err = startBackend(); err != nil {
-		return err
-	}
-	r.stop = append(r.stop, r.Backend.close)
-	return nil
+	r.Backend, err = r.AddBackend("served")
+	return err
 }
 
 // Server returns the API server that the rig has started, or nil after Attach.
@@ -209,16 +206,29 @@ func (r *Rig) Reach(ctx context.Context, gateway string) (string, error) {
 // Listener returns the host:port at which Envoy serves a port of a Gateway. Call Reach first. The rig must have
 // started the API server.
 func (r *Rig) Listener(ctx context.Context, gateway string, port int32) (string, error) {
+	return r.listener(ctx, gateway, port, corev1.ProtocolTCP)
+}
+
+// UDPListener is like Listener for a UDP port. It waits until the Gateway's Service has that port.
+func (r *Rig) UDPListener(ctx context.Context, gateway string, port int32) (at string, err error) {
+	timeout := await(ctx, "a UDP port of Gateway "+gateway, func(ctx context.Context) bool {
+		at, err = r.listener(ctx, gateway, port, corev1.ProtocolUDP)
+		return err == nil
+	})
+	return at, errors.Join(timeout, err)
+}
+
+func (r *Rig) listener(ctx context.Context, gateway string, port int32, protocol corev1.Protocol) (string, error) {
 	s, err := r.API.Core.Services(release).Get(ctx, serviceName(gateway), metav1.GetOptions{})
 	if err != nil {
 		return "", err
 	}
 	for _, p := range s.Spec.Ports {
-		if p.Port == port {
+		if p.Port == port && p.Protocol == protocol {
 			return net.JoinHostPort(r.c.Bind, p.TargetPort.String()), nil
 		}
 	}
-	return "", fmt.Errorf("the Service of Gateway %s has no port %d", gateway, port)
+	return "", fmt.Errorf("the Service of Gateway %s has no %s port %d", gateway, protocol, port)
 }
 
 func serviceName(gateway string) string { return Namespace + "-" + gateway + "-" + class }
