@@ -16,6 +16,8 @@ import (
 	"aether.io/aether/internal/envoy/footprint"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/envoy/traffic"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -53,7 +55,10 @@ func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 	for i := range 16 {
 		wild.Origins = append(wild.Origins, fmt.Sprintf("https://*.a%d.example:444", i))
 	}
+	limit := must.Get(traffic.Content{MaxRequestBytes: 1 << 20}.Chains())(t)[0]
+	limit.Name = limit.Digest()
 	for name, change := range map[string]func(*envoy.Route){
+		"a body limit of its own":    func(x *envoy.Route) { x.Chains = append(x.Chains, limit.Small()) },
 		"a prefix":                   func(*envoy.Route) {},
 		"a short regular expression": regex("/shop/[0-9]+"),
 		"a long literal":             regex("/" + strings.Repeat("a", 900)),
@@ -81,6 +86,9 @@ func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 				change(&x)
 				host.Routes = append(host.Routes, x)
 				estimate += x.Footprint()
+				for _, chain := range x.Chains { // each route stands for an object with one path
+					estimate += chain.Footprint
+				}
 			}
 			took := r.memoryGrowth(t, table, port, host)
 			if ratio := float64(estimate) / float64(took); ratio < 0.8 || ratio > 3 {

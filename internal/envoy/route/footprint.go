@@ -6,6 +6,7 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 
 	"aether.io/aether/internal/envoy/footprint"
+	"aether.io/aether/internal/envoy/stage"
 )
 
 // Footprint estimates the bytes of Envoy memory that r uses in one virtual host, assuming the most
@@ -23,6 +24,7 @@ func (r Route) Footprint() int64 {
 }
 
 func (r Route) encodedFootprint() int64 {
+	r.Chains = stage.InStages(r.Chains) // a higher estimate would reject routes that fit the quota of 0.3.0
 	list, err := r.Encode(Host{Name: wildcard})
 	if err != nil { // a route that cannot be encoded is never sent to Envoy
 		return 0

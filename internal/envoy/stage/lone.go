@@ -21,6 +21,16 @@ func (c Chain) Small() Chain {
 	return c
 }
 
+// InStages returns a route's chains as if none were [Chain.Small].
+func InStages(chains []Chain) []Chain {
+	if !isLone(chains) {
+		return chains
+	}
+	c := chains[0]
+	c.small = false
+	return []Chain{c}
+}
+
 func isLone(chains []Chain) bool { return len(chains) == 1 && chains[0].small }
 
 func selectLone(c Chain) (map[string]*anypb.Any, error) {
