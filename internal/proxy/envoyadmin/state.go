@@ -10,39 +10,39 @@ import (
 	"aether.io/aether/internal/model/resource"
 )
 
-// Warming returns the clusters and listeners that Envoy has accepted but cannot use yet, sorted. It
-// reads the gauges first, and requests the more expensive config dump only if something is warming.
-func (c *Client) Warming(ctx context.Context) ([]resource.Name, error) {
-	var stats struct {
+// WarmingClusters returns the clusters that Envoy has accepted but cannot use yet, sorted. It reads a gauge first,
+// because the config dump is even more expensive.
+func (c *Client) WarmingClusters(ctx context.Context) ([]resource.Name, error) {
+	var page struct {
 		Stats []struct {
-			Name  string `json:"name"`
 			Value uint64 `json:"value"`
 		} `json:"stats"`
 	}
-	filter := `^(cluster_manager\.warming_clusters|listener_manager\.total_listeners_warming)$`
-	if err := c.GetJSON(ctx, "/stats?format=json&filter="+url.QueryEscape(filter), &stats); err != nil {
+	err := c.GetJSON(ctx, "/stats?format=json&type=Gauges&filter="+url.QueryEscape(`^cluster_manager\.warming_clusters$`), &page)
+	if err != nil || len(page.Stats) == 0 || page.Stats[0].Value == 0 {
+		return nil, err
+	}
+	return c.dumpNames(ctx, envoy.ClusterType, "resource=dynamic_warming_clusters", warmingClusters)
+}
+
+// WarmingListeners is like [Client.WarmingClusters] for listeners. With thousands of filter chains, the masked dump is
+// cheaper than a gauge, for which Envoy visits the metrics of every chain.
+func (c *Client) WarmingListeners(ctx context.Context) ([]resource.Name, error) {
+	return c.dumpNames(ctx, envoy.ListenerType, "resource=dynamic_listeners&mask=name,warming_state.version_info", warmingListeners)
+}
+
+// dumpNames returns the names that read finds in the entries of a config dump, sorted.
+func (c *Client) dumpNames(ctx context.Context, typeURL, query string, read func(json.RawMessage) string) ([]resource.Name, error) {
+	var dump struct {
+		Configs []json.RawMessage `json:"configs"`
+	}
+	if err := c.GetJSON(ctx, "/config_dump?"+query, &dump); err != nil {
 		return nil, err
 	}
 	var out []resource.Name
-	for _, st := range stats.Stats {
-		if st.Value == 0 {
-			continue
-		}
-		typeURL, list, read := envoy.ClusterType, "dynamic_warming_clusters", warmingClusters
-		if st.Name == "listener_manager.total_listeners_warming" {
-			// Without the mask, Envoy would spend seconds on the JSON of a listener with many filter chains.
-			typeURL, list, read = envoy.ListenerType, "dynamic_listeners&mask=name,warming_state.version_info", warmingListeners
-		}
-		var dump struct {
-			Configs []json.RawMessage `json:"configs"`
-		}
-		if err := c.GetJSON(ctx, "/config_dump?resource="+list, &dump); err != nil {
-			return nil, err
-		}
-		for _, entry := range dump.Configs {
-			if n := read(entry); n != "" {
-				out = append(out, resource.Name{TypeURL: typeURL, Name: n})
-			}
+	for _, entry := range dump.Configs {
+		if n := read(entry); n != "" {
+			out = append(out, resource.Name{TypeURL: typeURL, Name: n})
 		}
 	}
 	slices.SortFunc(out, resource.Name.Compare)

@@ -83,30 +83,33 @@ func admin(t *testing.T, answers map[string]string) string {
 }
 
 func TestWarming(t *testing.T) {
-	stats := func(clusters, listeners int) string {
-		return fmt.Sprintf(`{"stats":[{"name":"cluster_manager.warming_clusters","value":%d},`+
-			`{"name":"listener_manager.total_listeners_warming","value":%d}]}`, clusters, listeners)
+	stats := func(clusters int) string {
+		return fmt.Sprintf(`{"stats":[{"name":"cluster_manager.warming_clusters","value":%d}]}`, clusters)
 	}
 	tests := map[string]struct {
 		answers map[string]string
 		want    []resource.Name
 		fails   bool
 	}{
-		"no config dump is requested if nothing is warming": {map[string]string{"/stats": stats(0, 0)}, nil, false},
+		"clusters are dumped only if one is warming": {map[string]string{"/stats": stats(0), "dynamic_listeners": `{}`}, nil, false},
 		"a cluster and one of two listeners are warming": {map[string]string{
-			"/stats":                   stats(1, 1),
+			"/stats":                   stats(1),
 			"dynamic_warming_clusters": `{"configs":[{"@type":"x","cluster":{"@type":"y","name":"ns/a/80"}}]}`,
 			"dynamic_listeners":        `{"configs":[{"name":"l1","active_state":{}},{"name":"l2","warming_state":{"version_info":"1"}}]}`,
 		}, []resource.Name{{TypeURL: envoy.ClusterType, Name: "ns/a/80"}, {TypeURL: envoy.ListenerType, Name: "l2"}}, false},
-		"warming finishes before the config dump": {map[string]string{"/stats": stats(1, 0), "dynamic_warming_clusters": `{}`}, nil, false},
-		"invalid JSON": {map[string]string{"/stats": "no"}, nil, true},
+		"warming finishes before the config dump": {map[string]string{
+			"/stats": stats(1), "dynamic_warming_clusters": `{}`, "dynamic_listeners": `{}`,
+		}, nil, false},
+		"invalid JSON": {map[string]string{"/stats": "no", "dynamic_listeners": `{}`}, nil, true},
 		"server error": {nil, nil, true},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := New(admin(t, tt.answers))
 			defer c.Close()
-			got, err := c.Warming(t.Context())
+			clusters, clusterErr := c.WarmingClusters(t.Context())
+			listeners, listenerErr := c.WarmingListeners(t.Context())
+			got, err := slices.Concat(clusters, listeners), errors.Join(clusterErr, listenerErr)
 			if !slices.Equal(got, tt.want) || (err != nil) != tt.fails {
 				t.Errorf("warming %v, %v; want %v", got, err, tt.want)
 			}
@@ -116,7 +119,7 @@ func TestWarming(t *testing.T) {
 
 func TestWarmingWithoutAdmin(t *testing.T) {
 	c := New(filepath.Join(t.TempDir(), "none.sock"))
-	if _, err := c.Warming(t.Context()); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := c.WarmingListeners(t.Context()); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v", err)
 	}
 }

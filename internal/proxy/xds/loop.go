@@ -312,7 +312,8 @@ func (l *loop) startPoll() {
 		return
 	}
 	l.polling, l.pollStartedAt = true, l.tracker.ListenerReplies()
-	l.polls <- pollRequest{ports: l.tracker.Ports(), alive: l.stream != nil} // never blocks: capacity is 1 and no poll is outstanding
+	request := pollRequest{ports: l.tracker.Ports(), alive: l.stream != nil, clusters: !l.tracker.ClustersAnswered()}
+	l.polls <- request // never blocks: capacity is 1 and no poll is outstanding
 }
 
 func (l *loop) handlePoll(ctx context.Context, v pollResult) {

@@ -11,6 +11,8 @@ import (
 type pollRequest struct {
 	ports []uint32 // ports of the accepted listeners
 	alive bool     // Envoy is connected, so its admin API can be queried
+	// clusters means that a cluster may be warming. Envoy withholds its ACK meanwhile, so none is after all ACKs.
+	clusters bool
 }
 
 type pollResult struct {
@@ -32,10 +34,20 @@ func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results cha
 		case q := <-polls:
 			v := pollResult{request: q}
 			if q.alive && s.cfg.AdminSocket != "" {
-				v.warming, v.err = admin.Warming(ctx)
+				v.warming, v.err = warming(ctx, admin, q.clusters)
 			}
 			v.bound, v.portErr = envoyadmin.Listening(q.ports)
 			results <- v // never blocks: capacity is 1 and only one request is outstanding
 		}
 	}
+}
+
+// warming returns the warming listeners and, if requested, clusters, sorted.
+func warming(ctx context.Context, admin *envoyadmin.Client, withClusters bool) ([]resource.Name, error) {
+	listeners, err := admin.WarmingListeners(ctx)
+	if err != nil || !withClusters {
+		return listeners, err
+	}
+	clusters, err := admin.WarmingClusters(ctx)
+	return append(clusters, listeners...), err
 }

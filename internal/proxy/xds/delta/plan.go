@@ -269,6 +269,12 @@ func (b *Tracker) Unanswered() (clusters, others bool) {
 	return clusters, others
 }
 
+// ClustersAnswered reports whether Envoy has left its initialization of clusters, and answered every cluster response.
+func (b *Tracker) ClustersAnswered() bool {
+	clusters := &b.kinds[kind.Clusters]
+	return clusters.answered && len(clusters.inflight) == 0 && b.kinds[kind.Listeners].answered
+}
+
 // StopAwaitingScopes stops waiting for the accepted listeners to subscribe to scopes.
 func (b *Tracker) StopAwaitingScopes() { b.scopesDue = false }
 
