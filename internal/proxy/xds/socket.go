@@ -2,9 +2,7 @@ package xds
 
 import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
-	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	discoveryv3 "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/wire"
@@ -21,10 +19,9 @@ func (c Config) configureSockets(r *discoveryv3.DeltaDiscoveryResponse) {
 		return
 	}
 	for _, res := range r.GetResources() {
-		var l listenerv3.Listener
-		err := res.GetResource().UnmarshalTo(&l)
+		l, valid := kind.ParseListener(res.GetResource().GetValue())
 		socket := l.GetAddress().GetSocketAddress()
-		if err != nil || socket == nil {
+		if !valid || socket == nil {
 			continue // if it is invalid, Envoy rejects it and gives the reason
 		}
 		if c.DualStack && socket.GetAddress() == "0.0.0.0" {
@@ -35,7 +32,7 @@ func (c Config) configureSockets(r *discoveryv3.DeltaDiscoveryResponse) {
 			l.SocketOptions = append(l.SocketOptions, wire.BufferLimits(0)...)
 			l.MaxConnectionsToAcceptPerSocketEvent = wrapperspb.UInt32(wire.AcceptBatch)
 		}
-		if payload, err := (proto.MarshalOptions{Deterministic: true}).Marshal(&l); err == nil { // a decoded message always encodes
+		if payload, err := l.Encode(); err == nil { // a decoded message always encodes
 			res.Resource.Value = payload
 		}
 	}

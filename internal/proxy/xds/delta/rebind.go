@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
-	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	"google.golang.org/protobuf/proto"
 
 	"aether.io/aether/internal/model/resource"
@@ -39,8 +38,12 @@ func (s *state) closeSocketsFirst(t *batch) *batch {
 
 // needsNewSocket reports whether next binds the ports of old with different keepalive settings or socket options.
 func needsNewSocket(old, next *resource.Resource) bool {
-	var a, b listenerv3.Listener
-	if old == nil || proto.Unmarshal(old.Payload, &a) != nil || proto.Unmarshal(next.Payload, &b) != nil {
+	if old == nil {
+		return false
+	}
+	a, oldValid := kind.ParseListener(old.Payload)
+	b, nextValid := kind.ParseListener(next.Payload)
+	if !oldValid || !nextValid {
 		return false
 	}
 	sameOptions := slices.EqualFunc(a.GetSocketOptions(), b.GetSocketOptions(), func(x, y *corev3.SocketOption) bool {

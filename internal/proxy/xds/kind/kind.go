@@ -113,8 +113,8 @@ func Mentions(payload []byte, fields [][]byte) bool {
 
 // PortsOf returns the TCP ports that a listener binds in this network namespace, sorted.
 func PortsOf(listener *resource.Resource) []uint32 {
-	var l listenerv3.Listener
-	if proto.Unmarshal(listener.Payload, &l) != nil {
+	l, valid := ParseListener(listener.Payload)
+	if !valid {
 		return nil
 	}
 	addrs := []*corev3.Address{l.GetAddress()}

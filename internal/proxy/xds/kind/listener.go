@@ -1,0 +1,65 @@
+package kind
+
+import (
+	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+)
+
+// Protobuf field numbers.
+const (
+	chainsField    = 3 // of a Listener
+	chainNameField = 7 // of a FilterChain
+)
+
+// Listener is a listener whose filter chains stay encoded, because there can be thousands.
+type Listener struct {
+	*listenerv3.Listener // without filter chains
+
+	Chains [][]byte
+}
+
+// ParseListener returns false if the payload is not a listener.
+func ParseListener(payload []byte) (Listener, bool) {
+	chains, rest := splitField(payload, chainsField)
+	l := Listener{Listener: &listenerv3.Listener{}, Chains: chains}
+	err := proto.Unmarshal(rest, l.Listener)
+	return l, err == nil
+}
+
+// Encode is the inverse of [ParseListener].
+func (l Listener) Encode() ([]byte, error) {
+	payload, err := proto.MarshalOptions{Deterministic: true}.Marshal(l.Listener)
+	for _, chain := range l.Chains {
+		payload = protowire.AppendTag(payload, chainsField, protowire.BytesType)
+		payload = protowire.AppendBytes(payload, chain)
+	}
+	return payload, err
+}
+
+// ChainName returns the name of one of [Listener.Chains].
+func ChainName(chain []byte) string {
+	names, _ := splitField(chain, chainNameField)
+	if len(names) == 0 {
+		return ""
+	}
+	return string(names[0])
+}
+
+// splitField separates the values of a length-delimited field from an encoded message. Malformed bytes stay in rest.
+func splitField(message []byte, field protowire.Number) (values [][]byte, rest []byte) {
+	for len(message) > 0 {
+		number, wireType, size := protowire.ConsumeField(message)
+		switch {
+		case size < 0:
+			return values, append(rest, message...)
+		case number == field && wireType == protowire.BytesType:
+			value, _ := protowire.ConsumeBytes(message[protowire.SizeTag(field):])
+			values = append(values, value)
+		default:
+			rest = append(rest, message[:size]...)
+		}
+		message = message[size:]
+	}
+	return values, rest
+}
