@@ -58,11 +58,16 @@ func New(c Config) (*Core, error) {
 	p.LiveStats, p.CallLog = livestats.New(p.Admin, c.Log), calllog.New(p.Admin)
 	p.Taps = requesttap.New(requesttap.Config{Envoy: p.Admin, Losses: p.CallLog.Losses, Log: c.Log})
 	p.CallLog.SubscribeTap(p.Taps.Record)
-	var err error
-	if p.XDS, err = xds.New(xds.Config{
+	config := xds.Config{
 		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack, LimitBuffers: !c.Mesh,
 		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Register: p.CallLog.Register, Log: c.Log, Registerer: c.Metrics,
-	}); err != nil {
+	}
+	if !c.Mesh { // in the mesh, a new filter chain can be a new restriction, which must not wait
+		config.MemoryLimit = c.MemoryLimit
+	}
+	var err error
+	p.XDS, err = xds.New(config)
+	if err != nil {
 		return nil, err
 	}
 	if p.Identity, err = p.newIdentity(); err != nil {

@@ -23,6 +23,8 @@ const (
 	// replyTimeout is how long Envoy may take to ACK or NACK a response that warming cannot delay. The
 	// stream is then closed, and Envoy reconnects with fresh protocol state.
 	replyTimeout = time.Minute
+	// paceInterval is how often delayed listeners are reconsidered.
+	paceInterval = 2 * time.Second
 	// maxPendingBytes limits the total size of the names reported as pending while Envoy is down, so that
 	// the report to the controller fits in one message.
 	maxPendingBytes = 256 << 10
@@ -53,6 +55,9 @@ type loop struct {
 	pollStartedAt uint64
 	adminFailing  bool // the last admin request failed, which has been logged
 
+	pace             *time.Timer
+	pacing, delaying bool // the timer runs; a delayed listener has been logged
+
 	tick, repoll, retry                      *time.Timer
 	ticking, repollScheduled, retryScheduled bool
 	pollBackoff, retryBackoff                backoff.Backoff
@@ -68,7 +73,7 @@ func newLoop(s *Server, tracker *delta.Tracker, store *lastgood.Store) *loop {
 		Server: s, tracker: tracker, store: store,
 		current: resource.Observed{Version: s.image.Version, Outcome: resource.Outcome{Refused: tracker.Rejected()}, Mesh: s.mesh.trust()},
 		polls:   make(chan pollRequest, 1), results: make(chan pollResult, 1),
-		tick: stopped(), repoll: stopped(), retry: stopped(),
+		tick: stopped(), repoll: stopped(), retry: stopped(), pace: stopped(),
 		pollBackoff: backoff.Exact(minPollDelay, maxPollDelay), retryBackoff: backoff.Exact(minRetryDelay, maxRetryDelay),
 	}
 }
@@ -100,6 +105,9 @@ func (l *loop) run(ctx context.Context) {
 		case <-l.retry.C:
 			l.retryScheduled = false
 			l.tracker.Retry()
+		case <-l.pace.C:
+			l.pacing = false
+			l.tracker.Elapse(paceInterval)
 		case <-l.tick.C:
 			l.ticking = false
 			l.checkStalled(ctx)
@@ -208,7 +216,20 @@ func (l *loop) advance(ctx context.Context) {
 		l.retryScheduled = true
 		l.retry.Reset(l.retryBackoff.Next())
 	}
+	l.schedulePacing(ctx)
 	l.publish(settled)
+}
+
+// schedulePacing tells the tracker the time while Envoy holds replaced listeners.
+func (l *loop) schedulePacing(ctx context.Context) {
+	if l.tracker.HasCopies() && !l.pacing {
+		l.pacing = true
+		l.pace.Reset(paceInterval)
+	}
+	if l.tracker.HasDelayed() && !l.delaying {
+		l.log.LogAttrs(ctx, slog.LevelInfo, "batching new TLS hosts until Envoy frees replaced listeners; a higher memory limit shortens the wait")
+	}
+	l.delaying = l.tracker.HasDelayed()
 }
 
 // settle commits once a poll shows that the accepted listeners are serving, or the warming timeout has

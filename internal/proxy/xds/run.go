@@ -47,6 +47,7 @@ func (s *Server) Run(ctx context.Context) (err error) {
 
 	tracker := delta.New(strconv.FormatInt(time.Now().UnixNano(), 36))
 	tracker.DeferRequests = s.cfg.DeferRequests
+	tracker.CopyBudget = int64(s.cfg.MemoryLimit / 4)
 	store, err := s.restore(ctx, tracker)
 	if err != nil {
 		return fmt.Errorf("local xDS server: %w", err)

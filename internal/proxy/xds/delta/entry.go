@@ -108,6 +108,7 @@ func (s *state) touch(name string, force bool) {
 	force = force || s.dirty[name]
 	delete(s.dirty, name)
 	delete(s.removals, name)
+	delete(s.delayed, name)
 	t := s.entries[name].target()
 	have, known := s.have[name]
 	_, asked := s.names[name]

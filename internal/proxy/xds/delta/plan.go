@@ -92,6 +92,12 @@ func (b *Tracker) nextBatch(k kind.Kind) *batch {
 		fresh = b.missingClusters()
 	}
 	t := &batch{items: s.take(fresh)}
+	if k == kind.Listeners && len(t.items) > 0 {
+		t.items = b.paceListeners(t.items)
+		if len(t.items) == 0 {
+			return b.nextBatch(k) // the delayed listeners may have filled the response
+		}
+	}
 	if len(t.items) > 0 && len(s.dirty) == 0 {
 		s.dirty = map[string]bool{} // iteration costs as much as a map's largest size
 	}

@@ -21,6 +21,10 @@ type Tracker struct {
 	DeferRequests bool
 	requests      []resource.Name // see TakeRequests
 
+	// CopyBudget limits the bytes that Envoy spends on replaced listeners. Zero means no limit.
+	CopyBudget int64
+	copies     int64 // see paceListeners
+
 	epoch string // version prefix, unique to this process
 	nonce uint64 // nonce of the latest response
 
@@ -53,6 +57,8 @@ type state struct {
 	have       map[string]resource.Hash // hash accepted on this stream, or absent or unknown
 	dirty      map[string]bool          // to be sent; true forces a resend even if Envoy has it
 	removals   map[string]struct{}      // to be removed
+	delayed    map[string]struct{}      // to be sent later; see paceListeners
+	due        map[string]struct{}      // delayed long enough, so that a busier listener cannot starve them
 	groups     [][]string               // parts of a rejected response, queued for bisection
 	inflight   []*batch                 // sent and awaiting an ACK or NACK, oldest first
 }
@@ -102,6 +108,7 @@ func (s *state) reset() {
 	s.subscribed, s.answered, s.groups, s.inflight, s.claimed = false, false, nil, nil, nil
 	s.names, s.have = map[string]struct{}{}, map[string]resource.Hash{}
 	s.dirty, s.removals = map[string]bool{}, map[string]struct{}{}
+	s.delayed, s.due = map[string]struct{}{}, map[string]struct{}{}
 }
 
 // Restore loads the last known good state. Call it before any other method.
@@ -260,7 +267,7 @@ func (b *Tracker) Rejected() []resource.Rejection {
 	return slices.SortedFunc(maps.Values(b.rejected), func(x, y resource.Rejection) int { return x.Compare(y.Name) })
 }
 
-// Pending returns the warming clusters and the scopes, filters and listeners that wait for them, sorted.
+// Pending returns the warming clusters, the resources that wait for them, and the delayed listeners, sorted.
 func (b *Tracker) Pending() []resource.Name {
 	var out []resource.Name
 	add := func(k kind.Kind, n string) { out = append(out, resource.Name{TypeURL: k.TypeURL(), Name: n}) }
@@ -273,6 +280,9 @@ func (b *Tracker) Pending() []resource.Name {
 		for n := range b.kinds[k].dirty {
 			add(k, n)
 		}
+	}
+	for n := range b.kinds[kind.Listeners].delayed {
+		add(kind.Listeners, n)
 	}
 	slices.SortFunc(out, resource.Name.Compare)
 	return slices.Compact(out)

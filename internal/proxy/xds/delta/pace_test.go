@@ -1,0 +1,70 @@
+package delta
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
+	"google.golang.org/protobuf/proto"
+
+	"aether.io/aether/internal/model/resource"
+)
+
+func withChains(t *testing.T, name, content string, n int) *resource.Resource {
+	var l listenerv3.Listener
+	if err := proto.Unmarshal(listenerRes(t, name, content).Payload, &l); err != nil {
+		t.Fatal(err)
+	}
+	for i := range n {
+		l.FilterChains = append(l.FilterChains, &listenerv3.FilterChain{Name: strconv.Itoa(i)})
+	}
+	return mustNew(t, name, &l)
+}
+
+func TestNewChainsAreBatchedWithinTheBudget(t *testing.T) {
+	b, s := newFixture(t, 1), set{}
+	b.tracker.CopyBudget = 64 << 20
+	b.connect()
+	apply := func(list ...*resource.Resource) []string {
+		for _, r := range list {
+			s.put(r)
+		}
+		b.sent = nil
+		b.tracker.Update(b.diff(s, false))
+		b.settle()
+		return b.sent
+	}
+	scope := scopeRes(t, "s", "c", "1")
+	apply(clusterRes(t, "c", "1"), endpointsRes(t, "c", "1"), scope, withChains(t, "large", "1", 300), withChains(t, "small", "1", 1))
+
+	var held int64
+	for i := range 300 { // a new host every two seconds, for the whole drain time
+		b.tracker.Elapse(2 * time.Second)
+		next := withChains(t, "large", "1", 301+i)
+		if len(apply(next)) > 0 {
+			held += copySize(next)
+		}
+	}
+	if budget := b.tracker.CopyBudget; held < budget*9/10 || held > budget*11/10 {
+		t.Errorf("Envoy holds %d bytes of replaced listeners, want about %d", held, budget)
+	}
+
+	delete(s, scope.Name)
+	waiting := withChains(t, "large", "1", 700)
+	if got, want := apply(waiting, withChains(t, "small", "1", 2)), []string{"listener small", "scope -s"}; !slices.Equal(got, want) {
+		t.Errorf("beside a delayed listener, sent %q, want %q", got, want)
+	}
+	if got := b.tracker.Pending(); !slices.Equal(got, []resource.Name{waiting.Name}) {
+		t.Errorf("pending: got %v, want the delayed listener", got)
+	}
+	if got := apply(withChains(t, "large", "2", 700)); !slices.Contains(got, "listener large") {
+		t.Errorf("for a changed filter chain, sent %q", got)
+	}
+	apply(withChains(t, "large", "2", 701))
+	b.tracker.Elapse(drainTime)
+	if got := apply(); !slices.Contains(got, "listener large") || len(b.tracker.Pending()) > 0 {
+		t.Errorf("after the drain time, sent %q, and %v is pending", got, b.tracker.Pending())
+	}
+}
