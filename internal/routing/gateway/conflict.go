@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -16,7 +17,7 @@ import (
 // Messages do not name the winner, which the loser's author may lack permission to see. A listener
 // that is already rejected displaces no other.
 func markConflicts(list []Section) {
-	taken := claims{ports: map[key.Port]gatewayv1.ProtocolType{}, hosts: map[claimed]bool{}}
+	taken := claims{ports: map[key.Port]gatewayv1.ProtocolType{}, hosts: make(map[claimed]bool, len(list))}
 	for from := 0; from < len(list); {
 		to := from + 1
 		for to < len(list) && list[to].Set == list[from].Set {
@@ -45,6 +46,9 @@ func (s Section) family() gatewayv1.ProtocolType {
 
 // markOwnConflicts marks conflicts among the listeners of one object.
 func markOwnConflicts(list []Section) {
+	if len(list) < 2 {
+		return
+	}
 	ports := map[key.Port][]Section{}
 	for _, s := range list {
 		if s.Accepted() {
@@ -127,28 +131,50 @@ const maxNamed = 8
 // markOverlaps records overlapping hostnames among the accepted HTTPS listeners of each port. Every
 // overlap involves a wildcard.
 func markOverlaps(list []Section) {
-	wildcards := map[uint32][]int{}
-	for i, s := range list {
-		if s.Secure && s.Accepted() && hostname.IsWildcard(s.Host) {
-			wildcards[s.Table.Port.Port] = append(wildcards[s.Table.Port.Port], i)
+	wildcards := make([][]int, len(list)) // the wildcard listeners that overlap with each listener
+	eachCovered(list, func(w, i int) {
+		if !list[i].Secure {
+			return
 		}
-	}
+		wildcards[i] = append(wildcards[i], w)
+		if hostname.IsWildcard(list[i].Host) {
+			wildcards[w] = append(wildcards[w], i)
+		}
+	})
 	with := make([][]int, len(list))
-	for i, s := range list {
-		if !s.Secure || !s.Accepted() {
-			continue
-		}
-		for _, w := range wildcards[s.Table.Port.Port] {
-			if _, overlaps := hostname.Intersect(s.Host, list[w].Host); overlaps && w != i {
-				with[i] = append(with[i], w)
-				if !hostname.IsWildcard(s.Host) {
-					with[w] = append(with[w], i)
-				}
+	for i, overlapping := range wildcards {
+		slices.Sort(overlapping)
+		for _, w := range overlapping {
+			with[i] = append(with[i], w)
+			if !hostname.IsWildcard(list[i].Host) {
+				with[w] = append(with[w], i)
 			}
 		}
 	}
 	for i, others := range with {
 		list[i].Overlap = named(list, list[i].Set, others)
+	}
+}
+
+// eachCovered calls visit with the indexes of each accepted HTTPS listener with a wildcard, and of each other accepted
+// HTTPS or TLS listener on its port whose hostname it covers.
+func eachCovered(list []Section, visit func(wildcard, covered int)) {
+	wildcards := map[claimed]int{}
+	for i := range list {
+		if s := &list[i]; s.Secure && s.Accepted() && hostname.IsWildcard(s.Host) {
+			wildcards[claimed{s.Table.Port, s.Host}] = i
+		}
+	}
+	for i := range list {
+		s := &list[i]
+		if !s.UsesSNI() || !s.Accepted() {
+			continue
+		}
+		for _, pattern := range hostname.Patterns(s.Host)[1:] {
+			if w, exists := wildcards[claimed{s.Table.Port, pattern}]; exists {
+				visit(w, i)
+			}
+		}
 	}
 }
 

@@ -56,8 +56,8 @@ func Read(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, p Parameters, in
 	g := Gateway{
 		Managed: true, Generation: gw.Generation, Created: gw.CreationTimestamp.Unix(),
 		Sections:     sections(gw, sets, exposure),
-		Sets:         map[key.Name]bool{},
-		Certificates: map[string][]gatewayv1.SecretObjectReference{},
+		Sets:         make(map[key.Name]bool, len(sets)),
+		Certificates: make(map[string][]gatewayv1.SecretObjectReference, len(sets)),
 	}
 	if invalid != "" {
 		p, g.UsesLastGood = p.orLastGood(exposure)

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -39,7 +38,13 @@ func Attached(gw *gatewayv1.Gateway, sets map[key.Name]*gatewayv1.ListenerSet, l
 		}
 	}
 	slices.SortFunc(list, func(a, b *gatewayv1.ListenerSet) int {
-		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Namespace+"/"+a.Name, b.Namespace+"/"+b.Name))
+		if byAge := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); byAge != 0 {
+			return byAge
+		}
+		if a.Namespace != b.Namespace {
+			return strings.Compare(a.Namespace+"/", b.Namespace+"/")
+		}
+		return strings.Compare(a.Name, b.Name)
 	})
 	return list
 }

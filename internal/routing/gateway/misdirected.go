@@ -3,7 +3,6 @@ package gateway
 import (
 	"slices"
 
-	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -26,22 +25,26 @@ func markOverLimit(list []Section) {
 	}
 }
 
-// MisdirectedHosts returns the sorted hostnames of the other HTTPS and TLS listeners on s's port. Requests for them
-// on a connection to s get 421 (Listener.hostname). Above [MisdirectionLimit], it returns only the hostnames
-// that s would otherwise serve; the rest get 404.
-func MisdirectedHosts(sections []Section, s Section) []string {
-	if !s.Secure || !s.Accepted() {
-		return nil
-	}
-	var list []string
-	for _, o := range sections {
-		if o.Table == s.Table || !o.UsesSNI() || !o.Accepted() || o.Table.Port != s.Table.Port {
-			continue
-		}
-		if !s.OverMisdirectionLimit || hostname.Covers(s.Host, o.Host) {
-			list = append(list, o.Host)
+// MisdirectedHosts returns, for each HTTPS listener in sections, the sorted hostnames of the other HTTPS and TLS
+// listeners on its port. Requests for them on a connection to that listener get 421 (Listener.hostname). Above
+// [MisdirectionLimit], it returns only the hostnames that the listener would otherwise serve; the rest get 404.
+func MisdirectedHosts(sections []Section) [][]string {
+	hosts := make([][]string, len(sections))
+	eachCovered(sections, func(wildcard, covered int) {
+		hosts[wildcard] = append(hosts[wildcard], sections[covered].Host)
+	})
+	onPort := map[key.Port][]string{}
+	for _, s := range sections {
+		if s.UsesSNI() && s.Accepted() {
+			onPort[s.Table.Port] = append(onPort[s.Table.Port], s.Host)
 		}
 	}
-	slices.Sort(list)
-	return slices.Compact(list)
+	for i, s := range sections {
+		all := onPort[s.Table.Port]
+		if s.Secure && s.Accepted() && !s.OverMisdirectionLimit && len(all) > 1 {
+			hosts[i] = slices.DeleteFunc(slices.Clone(all), func(host string) bool { return host == s.Host })
+		}
+		slices.Sort(hosts[i])
+	}
+	return hosts
 }

@@ -31,7 +31,7 @@ func TestMisdirectedHosts(t *testing.T) {
 		"other-port": nil, "plain": nil, "plain-any": nil, "rejected": nil,
 	} {
 		i := slices.IndexFunc(list, func(s Section) bool { return s.Name == name })
-		got := MisdirectedHosts(list, list[i])
+		got := MisdirectedHosts(list)[i]
 		slices.Sort(got)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
@@ -54,14 +54,14 @@ func TestMisdirectedHosts(t *testing.T) {
 	if n := crowded(); n > 0 {
 		t.Errorf("%d of %d sections are crowded", n, MisdirectionLimit)
 	}
-	if got := len(MisdirectedHosts(list, list[1])); got != MisdirectionLimit-1 {
+	if got := len(MisdirectedHosts(list)[1]); got != MisdirectionLimit-1 {
 		t.Errorf("at the limit: got %d misdirected hosts, want %d", got, MisdirectionLimit-1)
 	}
 	list = append(list, section("one-more", "one-more.other", 443, true))
 	if n := crowded(); n != MisdirectionLimit+1 {
 		t.Errorf("%d of %d sections are crowded", n, MisdirectionLimit+1)
 	}
-	got := MisdirectedHosts(list, list[1])
+	got := MisdirectedHosts(list)[1]
 	slices.Sort(got)
 	if diff := cmp.Diff([]string{"*.deep.example", "a.example", "x.example"}, got); diff != "" {
 		t.Errorf("above the limit, want only covered hostnames (-want +got):\n%s", diff)

@@ -69,7 +69,7 @@ func (s Section) Terminates() bool { return s.UsesSNI() && !s.Passthrough }
 // conflicts marked.
 func sections(gw *gatewayv1.Gateway, sets []*gatewayv1.ListenerSet, exposure Exposure) []Section {
 	n := key.Name{Namespace: gw.Namespace, Name: gw.Name}
-	list := make([]Section, 0, len(gw.Spec.Listeners))
+	list := make([]Section, 0, len(gw.Spec.Listeners)+len(sets))
 	for i := range gw.Spec.Listeners {
 		s := readSection(n, key.Name{}, &gw.Spec.Listeners[i], exposure)
 		s.Created = gw.CreationTimestamp.Unix()

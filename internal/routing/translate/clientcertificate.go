@@ -17,7 +17,7 @@ import (
 
 // validation returns the client certificate settings of a port or of a verified hostname.
 func (tr *translator) validation(c *incremental.Node, k credential.ClientsKey) credential.Validation {
-	gw := tr.gateway.Get(c, k.Port.Gateway)
+	gw := tr.settings.Get(c, k.Port.Gateway)
 	if k.Host == "" {
 		return credential.Validation{Port: gw.Validation(k.Port.Port)}
 	}
@@ -33,7 +33,6 @@ func (tr *translator) clientsOf(c *incremental.Node, port key.Port, gw resolvedG
 // of their references. A hostname without a CA gets no group, so every chain refuses its requests.
 func (tr *translator) addVerifiedHosts(c *incremental.Node, s gateway.Section, ch *chain, gw resolvedGateway) condition.Problem {
 	var problems []condition.Problem
-	ch.Within = gw.HostsWithin(s)
 	for _, host := range ch.Within {
 		clients := tr.clientsOf(c, s.Table.Port, gw, host)
 		if !clients.Refs.IsZero() {

@@ -13,15 +13,6 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-func (l listener) chainOf(t key.Table) (chain, bool) {
-	for i := range l.Chains {
-		if l.Chains[i].Table == t {
-			return l.Chains[i], true
-		}
-	}
-	return chain{}, false
-}
-
 // tableChain is the part of an Envoy listener that belongs to one route table. It does not change with the port's
 // other tables, so their changes do not encode its connection managers again.
 type tableChain struct {
@@ -33,7 +24,7 @@ type tableChain struct {
 
 // computeTableChain returns the filter chain of an HTTP or HTTPS table, and publishes its layout.
 func (tr *translator) computeTableChain(c *incremental.Node, t key.Table) tableChain {
-	l, gw := tr.listener.Get(c, t.Port), tr.gateway.Get(c, t.Gateway)
+	l, gw := tr.partOf(c, t), tr.settings.Get(c, t.Gateway)
 	ch, exists := l.chainOf(t)
 	if !exists {
 		return tableChain{}

@@ -20,7 +20,6 @@ import (
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/store"
-	"aether.io/aether/internal/routing/table"
 )
 
 // class is a resolved GatewayClass. The zero value belongs to another controller.
@@ -175,6 +174,14 @@ func (tr *translator) computeGateway(c *incremental.Node, n key.Name) resolvedGa
 	return out
 }
 
+// computeSettings returns a Gateway without its listeners and ListenerSets, so methods that read those do not apply.
+// A collection with a node for each listener, route or cluster reads this value, which a new ListenerSet leaves unchanged.
+func (tr *translator) computeSettings(c *incremental.Node, n key.Name) resolvedGateway {
+	gw := tr.gateway.Get(c, n)
+	gw.Sections, gw.Sets, gw.Certificates = nil, nil, nil
+	return gw
+}
+
 // service returns the name of a Gateway's Service for a scope. The name for a dedicated Gateway in the
 // release namespace can collide with the name for a shared Gateway.
 func (tr *translator) service(n key.Name, class string, s scope.Scope) key.Name {
@@ -253,30 +260,24 @@ func (tr *translator) computeOwner(c *incremental.Node, k claim) key.Name {
 	return key.Oldest(tr.claims.All(c, k))
 }
 
-// parent holds the parts of a Gateway that routes depend on. It omits certificates and the generation,
-// so that changing those does not recompute routes.
+// parent describes where a Gateway is served, after conflicts with other Gateways.
 type parent struct {
 	Managed     bool
 	Served      bool
 	Unusable    condition.Problem // includes conflicts with other Gateways
 	Scopes      []scope.Scope     // the active scope is first
 	RouteScopes configv1.RouteScopes
-	Sections    []gateway.Section
-	ByParent    map[key.Parent][]gateway.Section // the listeners of the Gateway and of each ListenerSet
 }
 
-// computeParent resolves name conflicts and registers the Gateway's ports and route tables.
+// computeParent resolves name conflicts and registers the Gateway's listeners and ports.
 func (tr *translator) computeParent(c *incremental.Node, n key.Name) parent {
 	gw := tr.gateway.Get(c, n)
-	out := parent{Managed: gw.Managed, Served: gw.servable(), Unusable: gw.Unusable, RouteScopes: gw.RouteScopes, Sections: gw.Sections}
+	out := parent{Managed: gw.Managed, Served: gw.servable(), Unusable: gw.Unusable, RouteScopes: gw.RouteScopes}
 	for _, at := range gw.Placements {
 		out.Scopes = append(out.Scopes, at.Scope)
 	}
 	if gw.Managed {
-		out.ByParent = map[key.Parent][]gateway.Section{}
-	}
-	for _, s := range out.Sections {
-		out.ByParent[s.Parent()] = append(out.ByParent[s.Parent()], s)
+		tr.declare(c, n, gw)
 	}
 	if why := tr.nameConflict(c, n, gw); out.Served && !why.IsZero() { // the previous scope may still serve it
 		out.Unusable = why
@@ -291,26 +292,24 @@ func (tr *translator) computeParent(c *incremental.Node, n key.Name) parent {
 	for _, s := range out.Scopes {
 		tr.layers.Gateways.Put(c, s, n, none{})
 	}
-	for _, s := range out.Sections {
-		if !s.Accepted() {
-			continue
-		}
-		tr.ports.Put(c, s.Table.Port, s.ID(), none{})
-		if gw.AllowsSets {
-			tr.patterns.Put(c, pattern{s.Table.Port, s.Host}, s.ID(), none{})
-		} else {
-			tr.portPatterns.Put(c, s.Table.Port, s.Host, s.ID())
-		}
-		if s.Layer4() {
-			continue
-		}
-		tr.tables.Sections.Put(c, s.Table, s.ID(), none{})
-		if hosts := gateway.MisdirectedHosts(out.Sections, s); len(hosts) > 0 {
-			tr.tables.MisdirectedHosts.Put(c, s.Table, none{}, hosts)
-		}
-		// Give the listener's hostname a virtual host even without routes, so that unmatched requests
-		// never fall through to a less specific listener.
-		tr.tables.Routes.Put(c, key.Host{Table: s.Table, Host: s.Host}, object.Key{Name: s.ID()}, table.Contribution{Final: true, Origin: s.Parent().Object(s.Parent().Kind)})
-	}
+	tr.registerPorts(c, gw.Sections)
 	return out
+}
+
+// registerPorts registers the objects that use each port, and the hostnames that each route table answers with 421.
+func (tr *translator) registerPorts(c *incremental.Node, sections []gateway.Section) {
+	users := map[key.Port][]key.Parent{}
+	for _, s := range sections {
+		if s.Accepted() {
+			users[s.Table.Port] = append(users[s.Table.Port], s.Parent())
+		}
+	}
+	for port, list := range users {
+		tr.ports.Put(c, port, none{}, slices.Compact(list))
+	}
+	for i, hosts := range gateway.MisdirectedHosts(sections) {
+		if len(hosts) > 0 {
+			tr.tables.MisdirectedHosts.Put(c, sections[i].Table, none{}, hosts)
+		}
+	}
 }

@@ -62,7 +62,7 @@ func (tr *translator) reportHTTP3(c *incremental.Node, state *report.Gateway, pa
 	if !state.Clients.HTTP3 || !parent.Served {
 		return
 	}
-	for _, s := range parent.Sections {
+	for _, s := range state.Gateway.Sections {
 		if !s.Secure || !s.Accepted() {
 			continue
 		}

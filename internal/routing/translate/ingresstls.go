@@ -35,14 +35,16 @@ type httpsListener struct {
 }
 
 func (tr *translator) computeHTTPSListener(c *incremental.Node, t key.Table) httpsListener {
-	l, gw := tr.listener.Get(c, t.Port), tr.gateway.Get(c, t.Gateway)
-	i := slices.IndexFunc(l.Chains, func(ch chain) bool { return ch.Table == t })
-	j := slices.IndexFunc(gw.Sections, func(s gateway.Section) bool { return s.Table == t })
-	if i < 0 || j < 0 {
-		return httpsListener{}
+	for owner, i := range tr.chainOwners.Each(c, t) { // at most one
+		declared, _ := tr.declaration(c, t.Gateway, owner)
+		s, l := declared.Sections[i], tr.partOf(c, t)
+		ch, _ := l.chainOf(t)
+		return httpsListener{
+			Section: key.Section{Parent: owner, Section: s.Name}, Host: s.Host, Certificates: tr.candidates(c, ch.Secrets),
+			Verified: tr.settings.Get(c, t.Gateway).Clients.Verified, Scopes: l.scopes(),
+		}
 	}
-	s := gw.Sections[j]
-	return httpsListener{key.Section{Parent: s.Parent(), Section: s.Name}, s.Host, tr.candidates(c, l.Chains[i].Secrets), gw.Clients.Verified, l.scopes()}
+	return httpsListener{}
 }
 
 // decidedTLS is the outcome of the requests that Ingresses make for a host of an HTTPS listener.

@@ -45,7 +45,7 @@ func (tr *translator) addForward(c *incremental.Node, h key.Host, k object.Key, 
 
 // forwardResources returns the resources that serve a route on a listener, or nil if the listener is not served.
 func (tr *translator) forwardResources(c *incremental.Node, t key.Table, k object.Key) []resource.Name {
-	if !tr.listener.Get(c, t.Port).usesTable(t) {
+	if !tr.partOf(c, t).usesTable(t) {
 		return nil
 	}
 	listener := tr.envoyListener.Get(c, t.Port)
@@ -61,14 +61,14 @@ func (tr *translator) streamTelemetry(t key.Table) hcm.Stream {
 
 // computeTCPProxy publishes the TCP proxy of a route on a TLS or TCP listener.
 func (tr *translator) computeTCPProxy(c *incremental.Node, k forward) []resource.Name {
-	l := tr.listener.Get(c, k.table.Port)
-	i := slices.IndexFunc(l.Chains, func(ch chain) bool { return ch.Table == k.table })
-	if i < 0 || k.table.UDP {
+	l := tr.partOf(c, k.table)
+	ch, exists := l.chainOf(k.table)
+	if !exists || k.table.UDP {
 		return nil
 	}
 	m := envoy.TCPProxy{
-		Name: k.name(), Telemetry: tr.streamTelemetry(k.table), Terminates: len(l.Chains[i].Secrets) > 0 && k.host == "",
-		IdleTimeout: tr.gateway.Get(c, k.table.Gateway).Clients.HTTP.IdleTimeout, Origin: []object.Key{k.route},
+		Name: k.name(), Telemetry: tr.streamTelemetry(k.table), Terminates: len(ch.Secrets) > 0 && k.host == "",
+		IdleTimeout: tr.settings.Get(c, k.table.Gateway).Clients.HTTP.IdleTimeout, Origin: []object.Key{k.route},
 	}
 	m.Telemetry.Route = k.route.String()
 	for _, t := range tr.forwards.All(c, k)[none{}] {

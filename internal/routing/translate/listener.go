@@ -18,16 +18,26 @@ import (
 	"aether.io/aether/internal/routing/table"
 )
 
-// listener is one validated port of a Gateway. It omits the layout of the route tables, so it does not
-// depend on routes.
+// listener is one validated port of a Gateway, or the part of it that one object declares. It omits the layout of the
+// route tables, so it does not depend on routes.
 type listener struct {
-	Sockets  []socket                     // the active scope is first
+	Sockets  []socket   // the active scope is first
+	Chains   []chain    // in the order of their sections
+	Unserved []key.Host // the hostnames of the HTTPS and TLS sections that have no chain
+
+	// Only a part has these.
 	Rejected map[string]condition.Problem // Accepted problems, by section ID
 	Refs     map[string]condition.Problem // ResolvedRefs problems, by section ID
-	Chains   []chain                      // in the order of their sections
-	Unserved []key.Host                   // the hostnames of the HTTPS and TLS sections that have no chain
-	HTTP3    http3
-	Origin   []object.Key // the Gateway and the ListenerSets that use the port
+
+	// Only a whole port has these.
+	HTTP3  http3
+	Origin []object.Key // the Gateway and the ListenerSets that use the port
+}
+
+// partKey identifies the listeners that a Gateway or ListenerSet declares on one port.
+type partKey struct {
+	port key.Port
+	of   key.Parent
 }
 
 // socket is a port that the proxies of one scope bind.
@@ -63,35 +73,48 @@ type chain struct {
 	Guarded []hcm.VerifiedHost
 }
 
-func (l listener) usesTable(t key.Table) bool {
-	return slices.ContainsFunc(l.Chains, func(ch chain) bool { return ch.Table == t })
+// chainOf returns the chain of a table. Call it on the result of [translator.partOf], which has at most 64 chains.
+func (l listener) chainOf(t key.Table) (chain, bool) {
+	for i := range l.Chains {
+		if l.Chains[i].Table == t {
+			return l.Chains[i], true
+		}
+	}
+	return chain{}, false
 }
 
-// computeListener validates a port's filter chains and requests their secrets and runtime keys.
+func (l listener) usesTable(t key.Table) bool {
+	_, exists := l.chainOf(t)
+	return exists
+}
+
+// partOf returns a part that has the chain of a table, or the zero value if the table is not served. Several parts can
+// share the table of an HTTP port, and their chains are equal.
+func (tr *translator) partOf(c *incremental.Node, t key.Table) listener {
+	for owner := range tr.chainOwners.Each(c, t) {
+		return tr.listenerPart.Get(c, partKey{t.Port, owner})
+	}
+	return listener{}
+}
+
+// computeListener joins the parts of a port and requests their runtime keys.
 func (tr *translator) computeListener(c *incremental.Node, k key.Port) listener {
-	gw, parent := tr.gateway.Get(c, k.Gateway), tr.parent.Get(c, k.Gateway)
-	l := listener{
-		Rejected: map[string]condition.Problem{}, Refs: map[string]condition.Problem{},
-		Origin: []object.Key{k.Gateway.Object(object.Gateway)},
+	users, served := tr.ports.Get(c, k, none{})
+	if !served {
+		return listener{}
 	}
-	if !parent.Served {
-		return l
+	gw := tr.gateway.Get(c, k.Gateway)
+	sockets, taken := tr.sockets(c, k, gw, tr.parent.Get(c, k.Gateway).Scopes)
+	if len(sockets) == 0 && taken == (portConflict{}) {
+		return listener{}
 	}
-	var taken portConflict
-	if l.Sockets, taken = tr.sockets(c, k, gw, parent.Scopes); !l.bound() && taken == (portConflict{}) {
-		return l
-	}
-	for _, s := range parent.Sections {
-		if !s.Accepted() || s.Table.Port != k {
-			continue
-		}
-		l.Origin = append(l.Origin, s.Parent().Object(s.Parent().Kind))
-		next, usable := tr.sectionChain(c, s, l, gw, taken)
-		switch {
-		case usable && !l.usesTable(s.Table): // HTTP sections share a table
-			l.Chains = append(l.Chains, next)
-		case !usable && s.UsesSNI() && check.Table(s.Table.Name) == nil:
-			l.Unserved = append(l.Unserved, key.Host{Table: s.Table, Host: s.Host})
+	l := listener{Sockets: sockets, Chains: make([]chain, 0, len(users)), Origin: []object.Key{k.Gateway.Object(object.Gateway)}}
+	for _, user := range users {
+		part := tr.listenerPart.Get(c, partKey{k, user})
+		l.Origin = append(l.Origin, user.Object(user.Kind))
+		l.Unserved = append(l.Unserved, part.Unserved...)
+		if len(l.Chains) == 0 || !part.usesTable(l.Chains[0].Table) { // an HTTP port has one table
+			l.Chains = append(l.Chains, part.Chains...)
 		}
 	}
 	l.HTTP3 = tr.resolveHTTP3(c, k, gw, l.scopes())
@@ -103,6 +126,35 @@ func (tr *translator) computeListener(c *incremental.Node, k key.Port) listener 
 		}
 		for _, ch := range l.Chains {
 			tr.layers.Tables.Put(c, in, ch.Table, none{})
+		}
+	}
+	return l
+}
+
+// computeListenerPart validates the filter chains of one object on a port, and requests their secrets.
+func (tr *translator) computeListenerPart(c *incremental.Node, k partKey) listener {
+	gw, parent := tr.settings.Get(c, k.port.Gateway), tr.parent.Get(c, k.port.Gateway)
+	sockets, taken := tr.sockets(c, k.port, gw, parent.Scopes)
+	if !parent.Served || len(sockets) == 0 && taken == (portConflict{}) {
+		return listener{}
+	}
+	l := listener{Sockets: sockets, Rejected: map[string]condition.Problem{}, Refs: map[string]condition.Problem{}}
+	declared, _ := tr.declaration(c, k.port.Gateway, k.of)
+	for i, s := range declared.Sections {
+		if !s.Accepted() || s.Table.Port != k.port {
+			continue
+		}
+		next, usable := tr.sectionChain(c, s, declared.TLS[i], l, gw, taken)
+		switch {
+		case usable && !l.usesTable(s.Table): // HTTP sections share a table
+			l.Chains = append(l.Chains, next)
+			tr.chainOwners.Put(c, s.Table, k.of, i)
+		case !usable && s.UsesSNI() && check.Table(s.Table.Name) == nil:
+			l.Unserved = append(l.Unserved, key.Host{Table: s.Table, Host: s.Host})
+		}
+	}
+	for _, in := range l.scopes() {
+		for _, ch := range l.Chains {
 			for _, s := range ch.Secrets {
 				tr.secrets.Put(c, key.Scoped[key.Name]{Scope: in, Of: s}, ch.Table.Name, none{})
 			}
@@ -112,14 +164,16 @@ func (tr *translator) computeListener(c *incremental.Node, k key.Port) listener 
 }
 
 // sectionChain returns the chain of a section and whether it can be served. It records problems in l.
-func (tr *translator) sectionChain(c *incremental.Node, s gateway.Section, l listener, gw resolvedGateway, taken portConflict) (chain, bool) {
-	next := chain{Table: s.Table, Guarded: gw.GuardedHosts(s)}
+func (tr *translator) sectionChain(
+	c *incremental.Node, s gateway.Section, tls sectionTLS, l listener, gw resolvedGateway, taken portConflict,
+) (chain, bool) {
+	next := chain{Table: s.Table, Within: tls.Within, Guarded: tls.Guarded}
 	if s.Layer4() {
 		next.Layer4, next.Host = true, s.Host
 	}
 	if s.Terminates() {
 		next.Set = s.Set
-		tr.resolveTLS(c, s, &next, l, gw)
+		tr.resolveTLS(c, s, tls, &next, l, gw)
 	}
 	why := l.Rejected[s.ID()]
 	switch {
@@ -170,9 +224,9 @@ func (tr *translator) sockets(c *incremental.Node, k key.Port, gw resolvedGatewa
 }
 
 // resolveTLS resolves the TLS settings of a terminating listener into next, and records problems in l.
-func (tr *translator) resolveTLS(c *incremental.Node, s gateway.Section, next *chain, l listener, gw resolvedGateway) {
+func (tr *translator) resolveTLS(c *incremental.Node, s gateway.Section, tls sectionTLS, next *chain, l listener, gw resolvedGateway) {
 	var bad condition.Problem
-	next.Secrets, bad = tr.credentials.Certificates(c, s.Parent(), gw.Certificates[s.ID()])
+	next.Secrets, bad = tr.credentials.Certificates(c, s.Parent(), tls.Certificates)
 	next.Offered, next.Groups = tr.selectCertificates(c, s, next.Secrets)
 	if s.Host != hostname.Any {
 		next.SNI = []string{s.Host}
@@ -222,9 +276,9 @@ func (tr *translator) model(k key.Port, l listener, port uint32, chains []envoy.
 
 // tableUsage returns the scopes in which a filter chain uses the route table.
 func (tr *translator) tableUsage(c *incremental.Node, k key.Table) table.Usage {
-	l := tr.listener.Get(c, k.Port)
+	l := tr.partOf(c, k)
 	return table.Usage{
 		InUse: l.usesTable(k), Scopes: l.scopes(), RouteScopes: tr.parent.Get(c, k.Gateway).RouteScopes,
-		RetryBuffer: tr.gateway.Get(c, k.Gateway).RetryBuffer,
+		RetryBuffer: tr.settings.Get(c, k.Gateway).RetryBuffer,
 	}
 }

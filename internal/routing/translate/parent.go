@@ -1,6 +1,8 @@
 package translate
 
 import (
+	"slices"
+
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
@@ -38,12 +40,25 @@ func (tr *translator) computeRouteParent(c *incremental.Node, k key.Parent) rout
 			return route.Parent{}
 		}
 	}
-	parent, clients := tr.parent.Get(c, gw), tr.gateway.Get(c, gw).Clients
+	parent, clients := tr.parent.Get(c, gw), tr.settings.Get(c, gw).Clients
+	declared, _ := tr.declaration(c, gw, k)
 	return route.Parent{
-		Managed: parent.Managed, Served: parent.Served, Scopes: parent.Scopes, Gateway: gw, Sections: parent.ByParent[k],
+		Managed: parent.Managed, Served: parent.Served, Scopes: parent.Scopes, Gateway: gw, Sections: forRoutes(declared.Sections),
 		ProxyProtocol: clients.ProxyProtocol.Mode != envoy.ProxyOff,
 		HTTP:          hcm.Config{Settings: clients.HTTP, TrustedHops: clients.TrustedHops, Collector: !tr.config.Collector.IsZero()},
 	}
+}
+
+// forRoutes omits the overlaps of wildcard listeners. Only the status needs them, and they count the ListenerSets.
+func forRoutes(sections []gateway.Section) []gateway.Section {
+	if !slices.ContainsFunc(sections, func(s gateway.Section) bool { return hostname.IsWildcard(s.Host) && len(s.Overlap) > 0 }) {
+		return sections
+	}
+	sections = slices.Clone(sections)
+	for i := range sections {
+		sections[i].Overlap = nil
+	}
+	return sections
 }
 
 // pattern is the hostname of a listener on a port.

@@ -17,7 +17,7 @@ func (tr *translator) publishCluster(c *incremental.Node, k key.Scoped[key.Servi
 	of := tr.clusters.Get(c, k.Of)
 	if namespace, name, dedicated := k.Scope.GatewayName(); dedicated {
 		of.Cluster = of.ForProxy(func() string {
-			account := tr.gateway.Get(c, key.Name{Namespace: namespace, Name: name}).ServiceAccount
+			account := tr.settings.Get(c, key.Name{Namespace: namespace, Name: name}).ServiceAccount
 			return mesh.AccountIdentity(tr.config.TrustDomain, account.Namespace, account.Name)
 		})
 	}

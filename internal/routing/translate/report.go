@@ -48,7 +48,8 @@ func (tr *translator) reportGateway(c *incremental.Node, n key.Name) none {
 	s := report.Status{Key: n.Object(object.Gateway), Generation: e.Generation, UID: e.UID}
 	state.Sets = tr.acceptedSets.Len(c, n)
 	state.Unlisted = tr.ancestors.Unlisted(c, n)
-	for _, section := range parent.ByParent[key.Parent{Kind: object.Gateway, Name: n}] {
+	declared, _ := tr.declaration(c, n, key.Parent{Kind: object.Gateway, Name: n})
+	for _, section := range declared.Sections {
 		part, need := tr.reportSection(c, parent, section)
 		state.Sections = append(state.Sections, part)
 		if part.Served {
@@ -56,7 +57,7 @@ func (tr *translator) reportGateway(c *incremental.Node, n key.Name) none {
 		}
 	}
 	if len(s.Requirements) == 0 {
-		s.Requirements = tr.setRequirements(c, parent)
+		s.Requirements = tr.setRequirements(c, parent, gw.Sections)
 	}
 	state.Served = len(s.Requirements) > 0
 	tr.reportHTTP3(c, &state, parent)
@@ -70,9 +71,9 @@ func (tr *translator) reportGateway(c *incremental.Node, n key.Name) none {
 }
 
 // setRequirements returns the requirements of a Gateway that serves only listeners from ListenerSets.
-func (tr *translator) setRequirements(c *incremental.Node, parent parent) []report.Requirement {
+func (tr *translator) setRequirements(c *incremental.Node, parent parent, sections []gateway.Section) []report.Requirement {
 	var list []report.Requirement
-	for _, section := range parent.Sections {
+	for _, section := range sections {
 		if part, need := tr.reportSection(c, parent, section); part.Served {
 			need.Section = section.ID()
 			list = append(list, need)
@@ -91,14 +92,15 @@ func (tr *translator) reportSet(c *incremental.Node, n key.Name) none {
 	if !named {
 		return none{}
 	}
-	gw := tr.gateway.Get(c, to)
+	gw := tr.settings.Get(c, to)
 	if !gw.Managed {
 		return none{}
 	}
 	parent := tr.parent.Get(c, to)
-	state := report.ListenerSet{Generation: o.Generation, Quarantined: e.Quarantined || gw.Quarantined, Allowed: gw.Sets[n] || e.Quarantined, Parent: gw.Rejected, Unusable: parent.Unusable}
+	declared, allowed := tr.declaration(c, to, key.Parent{Kind: object.ListenerSet, Name: n})
+	state := report.ListenerSet{Generation: o.Generation, Quarantined: e.Quarantined || gw.Quarantined, Allowed: allowed || e.Quarantined, Parent: gw.Rejected, Unusable: parent.Unusable}
 	s := report.Status{Key: n.Object(object.ListenerSet), Generation: e.Generation, UID: e.UID}
-	for _, section := range parent.ByParent[key.Parent{Kind: object.ListenerSet, Name: n}] {
+	for _, section := range declared.Sections {
 		part, need := tr.reportSection(c, parent, section)
 		state.Sections = append(state.Sections, part)
 		if part.Served {
@@ -122,7 +124,7 @@ func (tr *translator) reportSection(c *incremental.Node, parent parent, s gatewa
 	if !parent.Served || !s.Accepted() {
 		return state, report.Requirement{}
 	}
-	l := tr.listener.Get(c, s.Table.Port)
+	l := tr.listenerPart.Get(c, partKey{s.Table.Port, s.Parent()})
 	state.Rejected, state.Unmapped = l.Rejected[s.ID()], !l.bound() && l.Rejected[s.ID()].IsZero()
 	state.Refs = l.Refs[s.ID()].And(s.BadKinds)
 	need := report.Requirement{Section: s.Name}
@@ -137,10 +139,7 @@ func (tr *translator) reportSection(c *incremental.Node, parent parent, s gatewa
 		defaultScope = tr.tables.DefaultScope(c, s.Table)
 	}
 	bound := tr.envoyListener.Get(c, s.Table.Port)
-	for _, ch := range l.Chains {
-		if ch.Table != s.Table {
-			continue
-		}
+	if ch, exists := l.chainOf(s.Table); exists {
 		state.Served = len(bound) > 0 && (s.Layer4() || len(defaultScope) > 0)
 		for _, n := range ch.Secrets {
 			need.Resources = append(need.Resources, resource.NamesOf(tr.credentials.Secret(c, n).Resource)...)

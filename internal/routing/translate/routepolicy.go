@@ -65,7 +65,7 @@ func (tr *translator) locateListener(c *incremental.Node, t policy.Target) route
 	case t.Section == "":
 		sections := parent.Sections
 		if t.Object.Kind == object.Gateway { // the policy also applies to its ListenerSets
-			sections = tr.parent.Get(c, parent.Gateway).Sections
+			sections = tr.gateway.Get(c, parent.Gateway).Sections
 		}
 		for _, s := range sections {
 			if s.Layer4() && s.Accepted() {

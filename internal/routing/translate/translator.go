@@ -16,6 +16,9 @@
 //	namespaces, pods, pod policies [workload] ────────────────────────────────────────────────────► resources
 //	gateway, owner ───────────────────────────────────────────────────────────────────────────────► infrastructure
 //
+// The values of gateway and listener change with every ListenerSet. Collections with many nodes for a Gateway
+// therefore read settings, declarations and listenerPart instead.
+//
 // All collections read objects from package store. The status collections come last, because they read
 // the others. Call Set and Delete to change objects, then Recompute, then Drain.
 package translate
@@ -130,13 +133,18 @@ type translator struct {
 	// Indexes that many nodes contribute to.
 	claims       incremental.Group[claim, key.Name, int64]                     // competing Gateways and their creation times
 	sets         incremental.Group[key.Name, key.Name, *gatewayv1.ListenerSet] // by parent Gateway
-	ports        incremental.Group[key.Port, string, none]                     // listener IDs by port
+	ports        incremental.Group[key.Port, none, []key.Parent]               // the users of each port, in order of precedence
 	patterns     incremental.Group[pattern, string, none]                      // listener ID by port and hostname, if the Gateway allows ListenerSets
 	portPatterns incremental.Group[key.Port, string, string]                   // the same for the other Gateways
 	acceptedSets incremental.Group[key.Name, key.Name, none]                   // accepted ListenerSets by Gateway
 	secrets      incremental.Group[key.Scoped[key.Name], string, none]         // tables and clusters by Secret
 	users        incremental.Group[key.Name, route.Use, none]                  // by Service
 	caBundles    incremental.Group[key.Scoped[key.Name], string, none]         // clusters by BackendTLSPolicy
+
+	// The listeners of each Gateway or ListenerSet alone.
+	declarations incremental.Group[declarer, none, declaration]
+	chainOwners  incremental.Group[key.Table, key.Parent, int] // the index of the chain's section in the declaration
+	listenerPart *incremental.Collection[partKey, listener]
 
 	// The routes of layer 4 listeners.
 	forwardedHosts incremental.Group[key.Table, forwardedHost, none]
@@ -151,6 +159,7 @@ type translator struct {
 	class         *incremental.Collection[key.Name, class]
 	candidate     *incremental.Collection[key.Name, resolvedGateway]
 	gateway       *incremental.Collection[key.Name, resolvedGateway]
+	settings      *incremental.Collection[key.Name, resolvedGateway]
 	set           *incremental.Collection[key.Name, key.Name]
 	owner         *incremental.Collection[claim, key.Name]
 	parent        *incremental.Collection[key.Name, parent]
@@ -188,11 +197,15 @@ func (tr *translator) addCollections() {
 	tr.set = incremental.NewCollection(s, tr.computeSet)
 	tr.candidate = incremental.NewCollection(s, tr.computeCandidate)
 	tr.gateway = incremental.NewCollection(s, tr.computeGateway)
+	tr.settings = incremental.NewCollection(s, tr.computeSettings)
 	tr.owner = incremental.NewCollection(s, tr.computeOwner)
 	tr.parent = incremental.NewCollection(s, tr.computeParent)
+	tr.declarations.PinKeys(incremental.NewCollection(s, tr.registerSections))
 	tr.routeParent = incremental.NewCollection(s, tr.computeRouteParent)
 	tr.credentials = credential.New(s, tr.entries, tr.validation)
+	tr.listenerPart = incremental.NewCollection(s, tr.computeListenerPart)
 	tr.listener = incremental.NewCollection(s, tr.computeListener)
+	tr.ports.PinKeys(tr.listener) // fills chainOwners before its readers run
 	tr.backendTLS = backendtls.New(s, tr.entries, tr.credentials, tr.config.TrustFile)
 	var peers *cluster.Mesh
 	if tr.config.Mesh {

@@ -76,9 +76,12 @@ func (v view) Gateway(n key.Name) (GatewayView, bool) {
 		Name: n, Addresses: gw.Addresses, ProxyProtocol: gw.Clients.ProxyProtocol.Mode,
 		HTTP: v.tr.routeParent.Get(v.c, key.Parent{Kind: object.Gateway, Name: n}).HTTP,
 	}
-	for _, s := range parent.Sections {
+	for _, s := range gw.Sections {
 		l := ListenerView{Section: s}
-		l.Closes = s.Accepted() && slices.ContainsFunc(unservedStreams(v.tr.listener.Get(v.c, s.Table.Port)), func(c envoy.StreamChain) bool { return c.Table == s.Table.Name })
+		if s.Accepted() && !v.tr.partOf(v.c, s.Table).usesTable(s.Table) {
+			closing := unservedStreams(v.tr.listener.Get(v.c, s.Table.Port))
+			l.Closes = slices.ContainsFunc(closing, func(c envoy.StreamChain) bool { return c.Table == s.Table.Name })
+		}
 		switch state, _ := v.tr.reportSection(v.c, parent, s); {
 		case state.Served:
 		case state.Unmapped:
@@ -125,10 +128,8 @@ func (v view) Certificates(gw key.Name, s gateway.Section, serverName string) hc
 	if out.Plain {
 		return out
 	}
-	for _, ch := range v.tr.listener.Get(v.c, s.Table.Port).Chains {
-		if ch.Table == s.Table {
-			out.Host = ch.clientsFor(serverName).Host
-		}
+	if ch, exists := v.tr.partOf(v.c, s.Table).chainOf(s.Table); exists {
+		out.Host = ch.clientsFor(serverName).Host
 	}
 	return out
 }
