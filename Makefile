@@ -151,7 +151,13 @@ fuzz: $(EMBEDDED) ## run every fuzz test for FUZZTIME (30s)
 bench: build envoy cluster-programs ## run benchmarks (needs nginx and micromamba; BASELINE=revision compares route propagation; BENCHFLAGS=-help lists options)
 	@$(GO) build -o .build/bench ./test/bench
 	@.build/bench -baseline '$(BASELINE)' $(BENCHFLAGS)
+	@$(if $(BASELINE)$(BENCHFLAGS),,$(MAKE) bench-node)
 	@$(if $(BASELINE)$(BENCHFLAGS),,$(call on-new-cluster,bench-mesh))
+
+.PHONY: bench-node
+bench-node: build envoy component-programs ## part of bench: compare a mesh node's memory and idle CPU with the latest release (needs root)
+	@$(TEST_ENV) $(GO) test $(TEST_ARGS) -tags component,long -count 1 -v -timeout 30m -run '^TestLongNodeCost$$' $(TESTFLAGS) ./test/component/agent | \
+	  sed -E -e '/^=== |--- PASS|^PASS|^ok/d' -e 's/.*result: //'
 
 .PHONY: bench-mesh
 bench-mesh: ## the last part of bench: compare meshed and unmeshed pods (after cluster-up; needs root)

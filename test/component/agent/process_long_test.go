@@ -20,6 +20,8 @@ import (
 	"aether.io/aether/test/framework/programs"
 )
 
+const envoyProbeAddress, agentMetricsAddress = "127.0.0.1:7084", "127.0.0.1:7080"
+
 // agentProgram returns the binary in AETHER_AGENT, or else the one of this tree.
 func agentProgram(t *testing.T) string {
 	if path := os.Getenv("AETHER_AGENT"); path != "" {
@@ -62,6 +64,7 @@ func startProcess(t *testing.T, program string, args ...string) *process {
 	cgroup := newCgroup(t)
 	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, cgroup, program}, args...)...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.Env = append(os.Environ(), "GOGC=", "GOMEMLIMIT=") // the chart sets neither
 	must.NoError(t, cmd.Start())
 	t.Cleanup(func() {
 		_, _ = cmd.Wait(), log.Close()
@@ -85,6 +88,7 @@ func (n *node) startProcesses(t *testing.T, program string) (agent, envoy *proce
 		"discovery-sa-token-path": c.TokenPath, "discovery-ca-bundle-path": c.BundlePath,
 		"xds-socket": c.XDSSocket, "envoy-admin-socket": c.AdminSocket, "envoy-bootstrap": c.EnvoyBootstrapPath, "last-good-dir": c.LastGoodDir,
 		"inspect-socket": c.InspectSocket, "health-probe-bind-address": c.HealthAddress,
+		"envoy-probe-bind-address": envoyProbeAddress, "metrics-bind-address": agentMetricsAddress,
 		"memory-limit": fmt.Sprint(512 << 20), "envoy-memory-limit": fmt.Sprint(1 << 30), // the chart's defaults
 	} {
 		args = append(args, "--"+name+"="+value)

@@ -22,8 +22,6 @@ import (
 )
 
 const (
-	memoryTarget = 600 << 20
-
 	passLength = 5 * time.Second
 	// The agent reads each pod's table back once, 27 to 33 s after it wrote it.
 	settlePasses = 7
@@ -236,10 +234,14 @@ func (n *largeNode) pass(t *testing.T, count int, step func()) usage {
 	return usage{agent[count/2], envoy[count/2]}
 }
 
-func (n *largeNode) logMemory(t *testing.T, when string) {
+func (n *largeNode) memoryUse(t *testing.T) string {
 	agent, envoy, files := n.agent.memory(t, "VmRSS"), n.envoy.memory(t, "VmRSS"), sizeOfFiles(t, n.memory)
 	kernel := n.agent.kernelMemory(t)
 	total := agent + envoy + files + kernel
-	t.Logf("result:   memory %s: %d MiB (target: %d) = agent %d + Envoy %d + memory volume %d + kernel %d; peaks: agent %d, Envoy %d",
-		when, total>>20, memoryTarget>>20, agent>>20, envoy>>20, files>>20, kernel>>20, n.agent.memory(t, "VmHWM")>>20, n.envoy.memory(t, "VmHWM")>>20)
+	return fmt.Sprintf("%d MiB = agent %d + Envoy %d + volume %d + kernel %d", total>>20, agent>>20, envoy>>20, files>>20, kernel>>20)
+}
+
+func (n *largeNode) logMemory(t *testing.T, when string) {
+	t.Logf("result:   memory %s: %s; peaks: agent %d, Envoy %d",
+		when, n.memoryUse(t), n.agent.memory(t, "VmHWM")>>20, n.envoy.memory(t, "VmHWM")>>20)
 }
