@@ -13,7 +13,7 @@ func (p *Planner) SetClusterAddresses(wanted bool) {
 		return
 	}
 	p.listsCluster = wanted
-	for name := range p.services {
+	for name := range p.services() {
 		p.touchService(name)
 	}
 	for node := range p.nodes {

@@ -38,7 +38,10 @@ func (p *Planner) Request(clusters []resource.Name) {
 			}
 			continue
 		}
-		for _, kind := range []Kind{PodIP, HTTP, TCP, LoadBalancer, NodePort} {
+		if address.Port() == 0 {
+			p.dirty[unitOf(peerUnit, address.Addr().String())] = true
+		}
+		for _, kind := range []Kind{HTTP, TCP, LoadBalancer, NodePort} {
 			for _, o := range p.destinations.offers[Destination{kind, address}] {
 				p.dirty[o.unit] = true
 			}
@@ -88,11 +91,14 @@ func (p *Planner) preload() {
 
 // preloadSize returns the size of the clusters that a unit would preload, and whether Envoy has one of them.
 func (p *Planner) preloadSize(u unit) (size int64, held bool) {
-	if u.kind == peerUnit && p.peers[u.name.Name] != nil && p.headless[u.name.Name] > 0 {
+	if u.kind == peerUnit && p.headless[u.name.Name] > 0 && p.hasPeer(u.name.Name) {
 		return clusterSize, p.demand.requested[envoymesh.PodClusterName(u.name.Name)]
 	}
-	s := p.services[u.name.Name]
-	if u.kind != serviceUnit || len(s.GetClusterIps()) == 0 || !p.isCaptured(s) && p.demand.preloaded[u] == 0 {
+	if u.kind != serviceUnit {
+		return 0, false
+	}
+	s := p.service(u.name.Name)
+	if len(s.GetClusterIps()) == 0 || !p.isCaptured(s) && p.demand.preloaded[u] == 0 {
 		return 0, false
 	}
 	for _, port := range s.GetPorts() {

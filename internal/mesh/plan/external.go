@@ -64,7 +64,7 @@ func (p *Planner) setTopology(node string, t *meshv1.Topology) error {
 	p.dirty[unitOf(topologyUnit, node)] = true
 	if node == p.config.Node && t.GetZone() != p.zone {
 		p.zone = t.GetZone()
-		for name := range p.services {
+		for name := range p.services() {
 			p.touchService(name)
 		}
 	}

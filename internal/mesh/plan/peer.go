@@ -1,11 +1,12 @@
 package plan
 
 import (
+	"fmt"
 	"net/netip"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/envoy"
 	envoymesh "aether.io/aether/internal/envoy/mesh"
-	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -24,28 +25,57 @@ func (p *Planner) setPeer(name string, peer *meshv1.Peer) error {
 		if err := envoymesh.CheckPeer(peer); err != nil {
 			return err
 		}
+		if ip, err := netip.ParseAddr(name); err != nil || ip.String() != name || peer.GetIp() != name {
+			return fmt.Errorf("IP %q: must be in canonical form, and equal the resource name", peer.GetIp())
+		}
 	}
-	if p.config.NoIPv6 && mesh.IsIPv6(peer.GetIp()) {
-		peer = nil
-	}
-	put(p.peers, name, peer)
 	p.dirty[unitOf(peerUnit, name)] = true
 	return nil
 }
 
-func (p *Planner) computePeer(peer *meshv1.Peer) (output, error) {
-	ip, err := netip.ParseAddr(peer.GetIp())
-	if err != nil || !envoymesh.IsReachable(ip) {
-		return output{}, err
+// hasPeer reports whether an enrolled pod has an address, and this node can capture it.
+func (p *Planner) hasPeer(ip string) bool {
+	return p.received[Registry][peerType][ip] != nil && len(p.reachable([]string{ip})) > 0
+}
+
+// computePeer returns the cluster of a pod IP, if the plan includes it. commitPeer adds the destination.
+func (p *Planner) computePeer(ip string) (output, error) {
+	preload := p.headless[ip] > 0 && p.isPreloaded(unitOf(peerUnit, ip))
+	if !p.hasPeer(ip) || !p.includes(envoymesh.PodClusterName(ip), preload) {
+		return output{}, nil
 	}
-	d := Destination{PodIP, netip.AddrPortFrom(ip, 0)}
-	preload := p.headless[peer.GetIp()] > 0 && p.isPreloaded(unitOf(peerUnit, peer.GetIp()))
-	if !p.includes(envoymesh.PodClusterName(peer.GetIp()), preload) {
-		return output{destinations: map[Destination][]resource.Name{d: nil}}, nil
+	cluster, err := envoymesh.PodCluster(decodeValid[meshv1.Peer](p.received[Registry][peerType][ip]), preload, p.config.ReceiveBuffer)
+	return output{resources: []*resource.Resource{cluster}}, err
+}
+
+// commitPeer updates the PodIP destination of a recomputed peer, and adds the difference to c.
+func (p *Planner) commitPeer(u unit, c *Change) {
+	ip, err := netip.ParseAddr(u.name.Name)
+	if err != nil || ip.String() != u.name.Name { // from a headless Service; no Peer has such a name
+		return
 	}
-	cluster, err := envoymesh.PodCluster(peer, preload, p.config.ReceiveBuffer)
-	return output{
-		resources:    []*resource.Resource{cluster},
-		destinations: map[Destination][]resource.Name{d: resource.NamesOf(cluster)},
-	}, err
+	hadCluster, existed := p.podIPs[ip]
+	hasCluster, exists := len(p.resources.keys[u]) > 0, p.hasPeer(u.name.Name)
+	if exists {
+		p.podIPs[ip] = hasCluster
+	} else {
+		delete(p.podIPs, ip)
+	}
+	switch {
+	case exists && !existed:
+		c.Captured = append(c.Captured, podDestination(ip))
+	case existed && !exists:
+		c.Released = append(c.Released, podDestination(ip))
+	case hasCluster != hadCluster:
+		c.Updated = append(c.Updated, podDestination(ip))
+	}
+}
+
+func podDestination(ip netip.Addr) Destination { return Destination{PodIP, netip.AddrPortFrom(ip, 0)} }
+
+func (p *Planner) peerNeeds(ip netip.Addr) []resource.Name {
+	if !p.podIPs[ip] {
+		return nil
+	}
+	return []resource.Name{{TypeURL: envoy.ClusterType, Name: envoymesh.PodClusterName(ip.String())}}
 }

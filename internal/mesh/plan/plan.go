@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -58,15 +59,14 @@ type Planner struct {
 	config Config
 
 	// Inputs.
-	received  [sourceCount]map[resource.Name]*resource.Resource // the valid records and Envoy resources
-	zone      string                                            // the node's zone; may be empty
+	received  [sourceCount]resource.Index // the valid records and Envoy resources
+	zone      string                      // the node's zone; may be empty
 	managed   map[string]bool
 	onDemand  map[string]bool // namespaces
 	nodes     map[string]*meshv1.Topology
 	telemetry map[string]*meshv1.Telemetry
 	routed    map[string]*meshv1.RoutedPort
-	services  map[string]*meshv1.Service
-	peers     map[string]*meshv1.Peer
+	decoded   decodedService
 	pods      map[string]Pod
 	svids     map[string][]*resource.Resource
 	roots     *resource.Resource
@@ -89,6 +89,9 @@ type Planner struct {
 	resources    table[resource.Name, *resource.Resource]
 	destinations table[Destination, []resource.Name]
 	version      resource.Set
+	// podIPs holds the PodIP destinations, and whether each has a cluster. They are not in the table, because they are
+	// the most numerous, and only one unit can produce each.
+	podIPs map[netip.Addr]bool
 }
 
 // New returns a Planner without inputs.
@@ -96,12 +99,10 @@ func New(c Config) *Planner {
 	return &Planner{
 		config:    c,
 		demand:    demand{requested: map[string]bool{}, preloaded: map[unit]int64{}},
-		received:  [sourceCount]map[resource.Name]*resource.Resource{{}, {}},
+		received:  [sourceCount]resource.Index{{}, {}},
 		nodes:     map[string]*meshv1.Topology{},
 		telemetry: map[string]*meshv1.Telemetry{},
 		routed:    map[string]*meshv1.RoutedPort{},
-		services:  map[string]*meshv1.Service{},
-		peers:     map[string]*meshv1.Peer{},
 		pods:      map[string]Pod{},
 		svids:     map[string][]*resource.Resource{},
 		parents:   map[portKey]int{},
@@ -114,6 +115,7 @@ func New(c Config) *Planner {
 
 		resources:    newTable[resource.Name, *resource.Resource](),
 		destinations: newTable[Destination, []resource.Name](),
+		podIPs:       map[netip.Addr]bool{},
 	}
 }
 
@@ -149,8 +151,9 @@ func (p *Planner) Flush() (Change, error) {
 		p.resources.set(u, byName)
 		p.destinations.set(u, out.destinations)
 	}
+	change := p.commit()
 	p.dirty, p.inherited = map[unit]bool{}, nil
-	return p.commit(), errors.Join(errs...)
+	return change, errors.Join(errs...)
 }
 
 func (p *Planner) commit() Change {
@@ -179,6 +182,11 @@ func (p *Planner) commit() Change {
 			c.Updated = append(c.Updated, d)
 		}
 	}
+	for u := range p.dirty {
+		if u.kind == peerUnit {
+			p.commitPeer(u, &c)
+		}
+	}
 	slices.SortFunc(c.Resources.Changed, byName)
 	slices.SortFunc(c.Resources.Removed, resource.Name.Compare)
 	slices.SortFunc(c.Captured, Destination.Compare)
@@ -197,12 +205,22 @@ func (p *Planner) Resources() []*resource.Resource {
 
 // Destinations returns all destinations as of the last Flush, sorted.
 func (p *Planner) Destinations() []Destination {
-	return slices.SortedFunc(maps.Keys(p.destinations.current), Destination.Compare)
+	all := slices.Collect(maps.Keys(p.destinations.current))
+	for ip := range p.podIPs {
+		all = append(all, podDestination(ip))
+	}
+	slices.SortFunc(all, Destination.Compare)
+	return all
 }
 
 // Needs returns the resources that Envoy must have accepted before pods capture a destination of the
 // plan. Some need none. The result is read-only.
-func (p *Planner) Needs(d Destination) []resource.Name { return p.destinations.current[d] }
+func (p *Planner) Needs(d Destination) []resource.Name {
+	if d.Kind == PodIP {
+		return p.peerNeeds(d.Address.Addr())
+	}
+	return p.destinations.current[d]
+}
 
 // PodNeeds returns the resources that Envoy must have accepted before a pod's traffic is captured, or
 // nil if the pod is unknown.
@@ -232,23 +250,21 @@ func (p *Planner) Accepted(needs []resource.Name, o resource.Outcome) bool {
 func (p *Planner) compute(u unit) (output, error) {
 	switch u.kind {
 	case controllerUnit:
-		if r := p.received[Mesh][u.name]; r != nil {
+		if r := p.received[Mesh].Get(u.name); r != nil {
 			return output{resources: []*resource.Resource{r}}, nil
 		}
 	case serviceUnit:
-		if s := p.services[u.name.Name]; s != nil {
+		if s := p.service(u.name.Name); s != nil {
 			return p.computeService(s)
 		}
 	case externalUnit:
-		if s := p.services[u.name.Name]; s != nil {
+		if s := p.service(u.name.Name); s != nil {
 			return p.computeExternal(s)
 		}
 	case topologyUnit:
 		return p.computeTopology(p.nodes[u.name.Name]), nil
 	case peerUnit:
-		if peer := p.peers[u.name.Name]; peer != nil {
-			return p.computePeer(peer)
-		}
+		return p.computePeer(u.name.Name)
 	case podUnit:
 		if pod, ok := p.pods[u.name.Name]; ok {
 			list, err := p.model(pod).Resources()

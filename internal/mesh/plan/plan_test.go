@@ -278,6 +278,7 @@ func TestInvalidInputChangesNothing(t *testing.T) {
 		`cluster IP "x"`:                            {plan.Registry, edit(func(s *meshv1.Service) { s.ClusterIps[0] = "x" })},
 		"port 70000":                                {plan.Registry, edit(func(s *meshv1.Service) { s.Ports[0].Port = 70000 })},
 		`port 80: endpoint "10.0.0.1": identity "x`: {plan.Registry, edit(func(s *meshv1.Service) { s.Ports[0].Endpoints[0].Identity = "x" })},
+		`Peer 10.0.0.1: IP "10.0.0.2"`:              {plan.Registry, record(t, "10.0.0.1", &meshv1.Peer{Ip: "10.0.0.2", Identity: identity})},
 		`Peer 10.0.0.1: identity ""`:                {plan.Registry, record(t, "10.0.0.1", &meshv1.Peer{Ip: "10.0.0.1"})},
 		"only the controller":                       {plan.Registry, p.Resources()[0]},
 		"Telemetry shop: trace_sample_rate":         {plan.Mesh, record(t, "shop", &meshv1.Telemetry{TraceSampleRate: 2})},

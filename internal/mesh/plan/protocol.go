@@ -29,8 +29,8 @@ func (p *Planner) setObserved(namespace string, observed bool) {
 	if p.observed[namespace] = true; !observed {
 		delete(p.observed, namespace)
 	}
-	for name, s := range p.services {
-		if wasEmpty || len(p.observed) == 0 || s.GetNamespace() == namespace {
+	for name := range p.services() {
+		if wasEmpty || len(p.observed) == 0 || p.inSpace[namespace][name] {
 			p.touchService(name)
 		}
 	}
@@ -90,7 +90,7 @@ func (p *Planner) updateDeclarations() {
 	changed := map[podKey]bool{}
 	for u := range p.dirty {
 		if u.kind == serviceUnit {
-			p.declared.set(u.name.Name, p.declarationsOf(p.services[u.name.Name]), changed)
+			p.declared.set(u.name.Name, p.declarationsOf(p.service(u.name.Name)), changed)
 		}
 	}
 	if len(changed) == 0 {

@@ -22,7 +22,11 @@ const (
 	sourceCount = 2
 )
 
-const recordPrefix = resource.OwnTypePrefix + "mesh.v1."
+const (
+	recordPrefix = resource.OwnTypePrefix + "mesh.v1."
+	serviceType  = recordPrefix + "Service"
+	peerType     = recordPrefix + "Peer"
+)
 
 // Update applies an update of one scope, and returns its invalid records. Their previous versions stay
 // in effect. Records of other types, such as the trust bundle, are ignored.
@@ -30,33 +34,33 @@ func (p *Planner) Update(from Source, u resource.Update) []resource.Rejection {
 	held, removed := p.received[from], slices.Clip(u.Removed)
 	if u.Full {
 		listed := resource.NamesOf(u.Changed...)
-		for name := range held {
+		for name := range held.Names() {
 			if _, ok := slices.BinarySearchFunc(listed, name, resource.Name.Compare); !ok {
 				removed = append(removed, name)
 			}
 		}
 	}
 	for _, name := range removed {
-		if held[name] != nil {
+		if held.Get(name) != nil {
 			_ = p.store(from, name, nil) // a removal cannot fail
-			delete(held, name)
+			held.Delete(name)
 		}
 	}
 	var invalid []resource.Rejection
 	for _, r := range u.Changed {
-		if old := held[r.Name]; old != nil && old.Hash == r.Hash {
+		if old := held.Get(r.Name); old != nil && old.Hash == r.Hash {
 			continue
 		}
 		if err := p.store(from, r.Name, r); err != nil {
 			invalid = append(invalid, resource.Rejection{Name: r.Name, Hash: r.Hash, Detail: fmt.Sprintf("%s: %v", r.Name, err)})
 			continue
 		}
-		held[r.Name] = r
+		held.Put(r)
 	}
 	return invalid
 }
 
-// store sets one input, or removes it if r is nil.
+// store sets one input, or removes it if r is nil. p.received still has the previous version.
 func (p *Planner) store(from Source, name resource.Name, r *resource.Resource) error {
 	is := func(source Source, record string) bool { return from == source && name.TypeURL == recordPrefix+record }
 	switch {
@@ -80,11 +84,25 @@ func (p *Planner) store(from Source, name resource.Name, r *resource.Resource) e
 	return nil
 }
 
-// decode calls set with the record in r, or with nil if r is nil.
-func decode[T any, M interface {
+// message is a pointer to a record.
+type message[T any] interface {
 	*T
 	proto.Message
-}](name resource.Name, r *resource.Resource, set func(string, M) error) error {
+}
+
+// decodeValid returns a record that Update has accepted, or nil if r is nil. Services and Peers are stored only in
+// their encoding, which the discovery client holds anyway.
+func decodeValid[T any, M message[T]](r *resource.Resource) M {
+	if r == nil {
+		return nil
+	}
+	m := M(new(T))
+	_ = proto.Unmarshal(r.Payload, m) // Update has decoded it before
+	return m
+}
+
+// decode calls set with the record in r, or with nil if r is nil.
+func decode[T any, M message[T]](name resource.Name, r *resource.Resource, set func(string, M) error) error {
 	if r == nil {
 		return set(name.Name, nil)
 	}

@@ -14,8 +14,25 @@ import (
 
 func serviceName(s *meshv1.Service) string { return s.GetNamespace() + "/" + s.GetName() }
 
+// decodedService is the Service record that was used last. A change to one Service reads its record several times.
+type decodedService struct {
+	record  *resource.Resource
+	service *meshv1.Service
+}
+
+// services returns the encoded Service records by name.
+func (p *Planner) services() map[string]*resource.Resource { return p.received[Registry][serviceType] }
+
+// service returns a read-only Service record, or nil.
+func (p *Planner) service(name string) *meshv1.Service {
+	if r := p.services()[name]; r != p.decoded.record {
+		p.decoded = decodedService{r, decodeValid[meshv1.Service](r)}
+	}
+	return p.decoded.service
+}
+
 func (p *Planner) setService(name string, s *meshv1.Service) error {
-	old := p.services[name]
+	old := p.service(name)
 	if s != nil {
 		if serviceName(s) != name {
 			return fmt.Errorf("the record describes Service %s", serviceName(s))
@@ -32,7 +49,6 @@ func (p *Planner) setService(name string, s *meshv1.Service) error {
 	}
 	p.countHeadless(s, 1)
 	p.countHeadless(old, -1)
-	put(p.services, name, s)
 	p.touchService(name)
 	return nil
 }

@@ -18,7 +18,8 @@ func (p *Planner) ClusterAddresses() (list []netip.AddrPort) {
 			}
 		}
 	}
-	for _, s := range p.services {
+	for name := range p.services() {
+		s := p.service(name)
 		add(s.GetClusterIps()...)
 		for _, port := range s.GetPorts() {
 			for _, e := range port.GetEndpoints() {
@@ -28,7 +29,7 @@ func (p *Planner) ClusterAddresses() (list []netip.AddrPort) {
 			}
 		}
 	}
-	for ip := range p.peers {
+	for ip := range p.received[Registry][peerType] {
 		add(ip)
 	}
 	for _, node := range p.nodes {

@@ -3,7 +3,6 @@ package snapshot
 import (
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 
 	"aether.io/aether/internal/model/resource"
@@ -13,7 +12,7 @@ import (
 // use. It is not safe for concurrent use.
 type Store struct {
 	set resource.Set
-	res map[resource.Name]*resource.Resource
+	res resource.Index
 }
 
 // NewStore returns a set that contains the given resources, typically restored from disk.
@@ -27,23 +26,23 @@ func NewStore(resources []*resource.Resource) *Store {
 
 // Version returns the version of the resource set, or "" if the set is empty.
 func (h *Store) Version() string {
-	if len(h.res) == 0 {
+	if h.res.Len() == 0 {
 		return ""
 	}
 	return h.set.Version()
 }
 
 // Len returns the number of resources.
-func (h *Store) Len() int { return len(h.res) }
+func (h *Store) Len() int { return h.res.Len() }
 
 // Get returns the resource of that name, or nil.
-func (h *Store) Get(n resource.Name) *resource.Resource { return h.res[n] }
+func (h *Store) Get(n resource.Name) *resource.Resource { return h.res.Get(n) }
 
 // All yields the resources sorted by name.
 func (h *Store) All() iter.Seq[*resource.Resource] {
 	return func(yield func(*resource.Resource) bool) {
-		for _, n := range slices.SortedFunc(maps.Keys(h.res), resource.Name.Compare) {
-			if !yield(h.res[n]) {
+		for _, n := range slices.SortedFunc(h.res.Names(), resource.Name.Compare) {
+			if !yield(h.res.Get(n)) {
 				return
 			}
 		}
@@ -61,7 +60,7 @@ func (h *Store) Apply(u resource.Update) (resource.Delta, error) {
 	in := make(map[resource.Name]struct{}, len(u.Changed))
 	for _, r := range u.Changed {
 		in[r.Name] = struct{}{}
-		old := h.res[r.Name]
+		old := h.res.Get(r.Name)
 		if old != nil && old.Hash == r.Hash {
 			continue
 		}
@@ -74,14 +73,14 @@ func (h *Store) Apply(u resource.Update) (resource.Delta, error) {
 	gone := u.Removed
 	if u.Full {
 		gone = nil
-		for n := range h.res {
+		for n := range h.res.Names() {
 			if _, ok := in[n]; !ok {
 				gone = append(gone, n)
 			}
 		}
 	}
 	for _, n := range gone {
-		if old := h.res[n]; old != nil {
+		if old := h.res.Get(n); old != nil {
 			set.Remove(n, old.Hash)
 			d.Removed = append(d.Removed, n)
 		}
@@ -90,7 +89,7 @@ func (h *Store) Apply(u resource.Update) (resource.Delta, error) {
 		return resource.Delta{}, fmt.Errorf("apply update: %w: announced %s, computed %s", ErrVersion, u.Version, got)
 	}
 	for _, n := range d.Removed {
-		delete(h.res, n)
+		h.res.Delete(n)
 	}
 	for _, r := range d.Changed {
 		h.store(r)
@@ -102,7 +101,7 @@ func (h *Store) Apply(u resource.Update) (resource.Delta, error) {
 }
 
 func (h *Store) put(r *resource.Resource) {
-	if old := h.res[r.Name]; old != nil {
+	if old := h.res.Get(r.Name); old != nil {
 		h.set.Remove(old.Name, old.Hash)
 	}
 	h.set.Add(r.Name, r.Hash)
@@ -111,7 +110,7 @@ func (h *Store) put(r *resource.Resource) {
 
 func (h *Store) store(r *resource.Resource) {
 	if h.res == nil {
-		h.res = make(map[resource.Name]*resource.Resource)
+		h.res = resource.Index{}
 	}
-	h.res[r.Name] = r
+	h.res.Put(r)
 }
