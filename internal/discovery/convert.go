@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"time"
+	"unique"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -194,7 +195,7 @@ func nameFrom(typeURL, name string) (resource.Name, error) {
 	if typeURL == "" || name == "" {
 		return resource.Name{}, fmt.Errorf("%w: resource without type or name", ErrProtocol)
 	}
-	return resource.Name{TypeURL: typeURL, Name: name}, nil
+	return resource.Name{TypeURL: unique.Make(typeURL).Value(), Name: name}, nil // resources share the string
 }
 
 func namesFrom(ms []*discoveryv1.ResourceName) ([]resource.Name, error) {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"unique"
 
 	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
@@ -165,7 +166,8 @@ func toProto(rs []*resource.Resource) []*discoveryv1.Resource {
 func fromProto(ps []*discoveryv1.Resource) ([]*resource.Resource, error) {
 	out := make([]*resource.Resource, 0, len(ps))
 	for _, p := range ps {
-		r := &resource.Resource{Name: resource.Name{TypeURL: p.GetTypeUrl(), Name: p.GetName()}, Payload: p.GetPayload()}
+		name := resource.Name{TypeURL: unique.Make(p.GetTypeUrl()).Value(), Name: p.GetName()} // resources share the type's string
+		r := &resource.Resource{Name: name, Payload: p.GetPayload()}
 		if copy(r.Hash[:], p.GetHash()) != len(r.Hash) {
 			return nil, fmt.Errorf("decode record: %s: hash is only %d bytes long", r.Name, len(p.GetHash()))
 		}
