@@ -60,6 +60,7 @@ func New(c Config) (*Core, error) {
 	p.CallLog.SubscribeTap(p.Taps.Record)
 	config := xds.Config{
 		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack, LimitBuffers: !c.Mesh,
+		CompressState: c.Mesh,
 		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Register: p.CallLog.Register, Log: c.Log, Registerer: c.Metrics,
 	}
 	if !c.Mesh { // in the mesh, a new filter chain can be a new restriction, which must not wait

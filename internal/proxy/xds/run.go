@@ -97,6 +97,7 @@ func (s *Server) restore(ctx context.Context, tracker *delta.Tracker) (*lastgood
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the error already has context
 	}
+	store.Compress = s.cfg.CompressState
 	if lost > 0 {
 		s.log.LogAttrs(ctx, slog.LevelWarn, "discarded damaged data at the end of the last known good configuration file",
 			slog.Int64(logkey.Count, lost), slog.String(logkey.Path, s.cfg.StateDir))

@@ -48,6 +48,9 @@ type Config struct {
 	// or removing each. Otherwise, the Server refuses a request for a cluster that it does not have.
 	DeferRequests bool
 
+	// CompressState sets [lastgood.Store.Compress].
+	CompressState bool
+
 	// Register adds further services to the socket. It is optional.
 	Register func(grpc.ServiceRegistrar)
 

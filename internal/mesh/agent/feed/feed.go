@@ -53,6 +53,7 @@ func Open(c Config) (*Feed, error) {
 	if err != nil {
 		return nil, fmt.Errorf("restore %s: %w", c.Dir, err)
 	}
+	store.Compress = true
 	if lost > 0 {
 		c.Log.Warn("discarded damaged data at the end of the last known good configuration file", logkey.Count, lost, logkey.Path, c.Dir)
 	}

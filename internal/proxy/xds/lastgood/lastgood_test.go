@@ -240,3 +240,29 @@ func FuzzReplay(f *testing.F) {
 		}
 	})
 }
+
+func TestCompressedRecordsFollowPlainOnes(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, steps()[:1])
+	s, want, _, err := Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	s.Compress = true
+	large := res("d", fmt.Sprintf("%100000d", 1))
+	for i, r := range append(steps()[1:], record("v5", 5, large), record("v6", 6)) {
+		s.gap = r.Version == "v6" // forces a compaction
+		want.Apply(r)
+		if err := s.Append(r, want); err != nil {
+			t.Fatal(err)
+		}
+		got, lost := read(t, dir)
+		if diff := cmp.Diff(want, got); diff != "" || lost != 0 {
+			t.Fatalf("record %d: lost %d bytes; image (-want +got):\n%s", i, lost, diff)
+		}
+		if s.Size() > int64(len(large.Payload)/10) {
+			t.Errorf("record %d: the file has %d bytes", i, s.Size())
+		}
+	}
+}

@@ -21,6 +21,10 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Store is the record file. It is not safe for concurrent use.
 type Store struct {
+	// Compress makes Append compress the records. Releases up to 0.3.0 cannot read those, so it is only for a directory
+	// that does not outlast its pod.
+	Compress bool
+
 	dir  string
 	file *os.File
 	size int64 // file size in bytes
@@ -60,7 +64,8 @@ func Open(dir string) (*Store, *Image, int64, error) {
 func replay(data []byte) (im *Image, good, base int64) {
 	im = NewImage()
 	for rest := data; len(rest) >= header; {
-		n := int(binary.BigEndian.Uint32(rest))
+		length := binary.BigEndian.Uint32(rest)
+		n := int(length &^ compressed)
 		if n > len(rest)-header {
 			break
 		}
@@ -68,7 +73,7 @@ func replay(data []byte) (im *Image, good, base int64) {
 		if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(rest[4:]) {
 			break
 		}
-		r, err := decode(body)
+		r, err := decodeBody(body, length&compressed != 0)
 		if err != nil {
 			break
 		}
@@ -93,7 +98,7 @@ func (s *Store) Append(r Record, im *Image) error {
 		return s.compact(im)
 	}
 	// A single write means that a crash can damage only the last record.
-	n, err := s.file.Write(framed)
+	n, err := s.file.Write(s.compress(framed))
 	if err != nil {
 		s.gap = true
 		return errors.Join(fmt.Errorf("append to last-good: %w", err), s.file.Truncate(s.size))
@@ -111,6 +116,7 @@ func (s *Store) compact(im *Image) error {
 	if err != nil {
 		return fmt.Errorf("compact last-good: %w", err)
 	}
+	framed = s.compress(framed)
 	path := filepath.Join(s.dir, fileName)
 	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_WRONLY|os.O_TRUNC|os.O_APPEND, 0o600)
 	if err != nil {
