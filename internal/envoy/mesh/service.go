@@ -85,12 +85,12 @@ func (s ServicePort) httpName() string {
 	return mesh.HTTPCluster(s.Service.GetNamespace(), s.Service.GetName(), s.Port.GetPort())
 }
 
-// DefaultScope returns the route scope that sends all requests for an address to the HTTP cluster. Without preload,
-// Envoy requests that cluster when it needs it.
-func (s ServicePort) DefaultScope(address netip.AddrPort, preload bool) (*resource.Resource, error) {
+// DefaultScope returns the route scope that sends all requests for an address to the HTTP cluster. Without hasCluster,
+// each request passes a filter that requests the cluster if Envoy lacks it.
+func (s ServicePort) DefaultScope(address netip.AddrPort, hasCluster bool) (*resource.Resource, error) {
 	var b builder
 	routes := hcm.MeshRoutes(mesh.ScopeName(address), hcm.KeepFamily(address.Addr(), hcm.DefaultRoute(s.httpName()), hcm.TunnelRoute(s.httpName()))...)
-	if !preload {
+	if !hasCluster {
 		hcm.RequestClusters(&b.Packer, routes)
 	}
 	b.addScope(routes)

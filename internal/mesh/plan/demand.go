@@ -16,12 +16,32 @@ import (
 // Envoy's memory for a cluster and for each of its endpoints, in bytes.
 const clusterSize, endpointSize = 53_000, 5_600
 
+// maxOversize is how many times the mesh may exceed Config.Preload before preloading stops. Most first calls then depend
+// on the agent anyway, and a node is unlikely to call the Services that fit.
+const maxOversize = 4
+
 // demand selects the clusters that are in the plan if Config.Preload is set (ADR 0058).
 type demand struct {
 	// requested holds cluster names. It never shrinks, because Envoy requests each name only once.
-	requested map[string]bool
-	preloaded map[unit]int64 // the Services and peers whose clusters Envoy gets in advance, with their sizes
-	spent     int64          // the sum of those sizes
+	requested    map[string]bool
+	sizes        map[unit]int64 // of the Services and peers that have clusters to preload
+	preloaded    map[unit]bool  // those whose clusters Envoy gets in advance
+	total, spent int64          // the sum of all sizes, and of the preloaded ones
+}
+
+// resize sets the size of a unit. With 0, it removes the unit.
+func (d *demand) resize(u unit, size int64) {
+	growth := size - d.sizes[u]
+	d.total += growth
+	if d.preloaded[u] {
+		d.spent += growth
+	}
+	if size > 0 {
+		d.sizes[u] = size
+		return
+	}
+	delete(d.sizes, u)
+	delete(d.preloaded, u)
 }
 
 // Request makes the next Flush add clusters that Envoy has requested. A name may be unknown.
@@ -50,7 +70,7 @@ func (p *Planner) Request(clusters []resource.Name) {
 }
 
 // isPreloaded reports whether Envoy gets the usual clusters of a Service or a peer in advance.
-func (p *Planner) isPreloaded(u unit) bool { return p.config.Preload == 0 || p.demand.preloaded[u] > 0 }
+func (p *Planner) isPreloaded(u unit) bool { return p.config.Preload == 0 || p.demand.preloaded[u] }
 
 // includes reports whether a cluster is in the plan.
 func (p *Planner) includes(cluster string, preload bool) bool {
@@ -69,12 +89,9 @@ func (p *Planner) preload() {
 	var candidates []candidate
 	for u := range p.dirty {
 		size, held := p.preloadSize(u)
-		switch old := d.preloaded[u]; {
-		case old > 0 && size == 0:
-			d.spent -= old
-			delete(d.preloaded, u)
-		case old > 0:
-			d.spent, d.preloaded[u] = d.spent+size-old, size
+		d.resize(u, size)
+		switch {
+		case d.preloaded[u]:
 		case size > 0 && held:
 			candidates = append(candidates, candidate{u, size, 0})
 		case size > 0:
@@ -82,9 +99,11 @@ func (p *Planner) preload() {
 		}
 	}
 	slices.SortFunc(candidates, func(a, b candidate) int { return cmp.Or(cmp.Compare(a.rank, b.rank), a.compare(b.unit)) })
+	worthwhile := d.total <= maxOversize*p.config.Preload
 	for _, c := range candidates {
-		if d.spent+c.size <= p.config.Preload {
-			d.spent, d.preloaded[c.unit] = d.spent+c.size, c.size
+		if (worthwhile || c.rank == 0) && d.spent+c.size <= p.config.Preload {
+			d.spent += c.size
+			d.preloaded[c.unit] = true
 		}
 	}
 }
@@ -98,7 +117,7 @@ func (p *Planner) preloadSize(u unit) (size int64, held bool) {
 		return 0, false
 	}
 	s := p.service(u.name.Name)
-	if len(s.GetClusterIps()) == 0 || !p.isCaptured(s) && p.demand.preloaded[u] == 0 {
+	if len(s.GetClusterIps()) == 0 || !p.isCaptured(s) && !p.demand.preloaded[u] {
 		return 0, false
 	}
 	for _, port := range s.GetPorts() {

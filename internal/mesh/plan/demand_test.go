@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -112,6 +113,57 @@ func TestARestartKeepsEnvoysClusters(t *testing.T) {
 	flush(t, restarted)
 	if diff := cmp.Diff(p.Resources(), restarted.Resources()); diff != "" {
 		t.Errorf("after a restart (-want +got):\n%s", diff)
+	}
+}
+
+func TestAMeshFarBeyondTheBudgetPreloadsNoFurtherService(t *testing.T) {
+	var records []*resource.Resource
+	for i := range 10 {
+		records = append(records, serviceAt(t, fmt.Sprint("s", i), fmt.Sprint("10.96.1.", i)))
+	}
+	p := budgetedPlanner(t, oneService, records...)
+	expectClusters(t, p)
+
+	p.Update(plan.Registry, resource.Update{Full: true, Changed: []*resource.Resource{serviceAt(t, "z", "10.96.0.9")}})
+	expectClusters(t, p, "shop/z/80", "tcp/10.96.0.9:90")
+	update(t, p, plan.Registry, records...)
+	expectClusters(t, p, "shop/z/80", "tcp/10.96.0.9:90")
+
+	restarted := budgetedPlanner(t, oneService, append(records, serviceAt(t, "z", "10.96.0.9"))...)
+	restarted.Retain(p.Resources())
+	flush(t, restarted)
+	if diff := cmp.Diff(p.Resources(), restarted.Resources()); diff != "" {
+		t.Errorf("after a restart (-want +got):\n%s", diff)
+	}
+}
+
+func TestARequestedServiceGetsTheScopeOfAPreloadedOne(t *testing.T) {
+	scope := func(p *plan.Planner) resource.Hash {
+		flush(t, p)
+		all := p.Resources()
+		return all[slices.IndexFunc(all, func(r *resource.Resource) bool { return r.TypeURL == envoy.ScopedRouteType })].Hash
+	}
+	service := serviceAt(t, "a", "10.96.0.1")
+	p, preloaded := budgetedPlanner(t, 1, service), scope(budgetedPlanner(t, oneService, service))
+	if scope(p) == preloaded {
+		t.Error("the scope does not request its missing cluster")
+	}
+	request(p, "shop/a/80")
+	if scope(p) != preloaded {
+		t.Error("the scope still requests its cluster")
+	}
+}
+
+func TestARequestUpdatesTheNeedsOfAPodIP(t *testing.T) {
+	p := budgetedPlanner(t, 1, record(t, "10.0.0.1", &meshv1.Peer{Ip: "10.0.0.1", Identity: identity}))
+	captured := flush(t, p).Captured
+	if len(captured) != 1 || len(p.Needs(captured[0])) > 0 {
+		t.Fatalf("captured %v, want one destination without needs", captured)
+	}
+	request(p, "pod/10.0.0.1")
+	c := flush(t, p)
+	if needs := p.Needs(captured[0]); !slices.Equal(c.Updated, captured) || !slices.Equal(needs, resource.NamesOf(c.Resources.Changed...)) {
+		t.Errorf("updated %v with the needs %v, want %v with its cluster", c.Updated, needs, captured)
 	}
 }
 

@@ -98,7 +98,7 @@ type Planner struct {
 func New(c Config) *Planner {
 	return &Planner{
 		config:    c,
-		demand:    demand{requested: map[string]bool{}, preloaded: map[unit]int64{}},
+		demand:    demand{requested: map[string]bool{}, sizes: map[unit]int64{}, preloaded: map[unit]bool{}},
 		received:  [sourceCount]resource.Index{{}, {}},
 		nodes:     map[string]*meshv1.Topology{},
 		telemetry: map[string]*meshv1.Telemetry{},

@@ -105,7 +105,7 @@ func (p *Planner) addPort(out *output, m envoymesh.ServicePort, captured bool) e
 	for _, ip := range ips {
 		address := netip.AddrPortFrom(ip, uint16(m.Port.GetPort()))
 		if scoped {
-			scope, err := m.DefaultScope(address, preload)
+			scope, err := m.DefaultScope(address, len(http) > 0) // Envoy gets a scope only after its cluster
 			if err != nil {
 				return err
 			}

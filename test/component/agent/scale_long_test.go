@@ -4,8 +4,10 @@ package agent_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"testing"
@@ -43,6 +45,7 @@ func TestLongScale(t *testing.T) {
 				n.pass(t, 1, func() {})
 			}
 			n.logMemory(t, "at rest")
+			n.loadServices(t)
 			changed := n.measure(t, 50, n.switchEndpoint, n.callProbe, n.changeRemoteEndpoint)
 			t.Logf("result:   endpoint change: %v", changed)
 			added := n.measure(t, 50, n.addPeer, n.capturesPeer, n.addPeer)
@@ -141,6 +144,23 @@ func (n *largeNode) switchEndpoint() {
 	n.publish(largemesh.Record(namespace+"/probe", s))
 }
 
+// loadServices calls the ten Services that the measurements change, until Envoy has their clusters. The calls get no answer.
+func (n *largeNode) loadServices(t *testing.T) {
+	impatient := &http.Client{Transport: n.client.Transport, Timeout: 100 * time.Millisecond}
+	admin := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "unix", n.config.AdminSocket)
+	}}}
+	defer admin.CloseIdleConnections()
+	for i := range 10 {
+		s := n.remote.Service(i)
+		n.await(t, "the cluster of a Service", func() error {
+			_, _ = get(impatient, s.GetClusterIps()[0])
+			stat, err := get(admin, "envoy/stats?filter=/"+s.GetName()+"/80.membership_total")
+			return errors.Join(err, expect(stat != "", true))
+		})
+	}
+}
+
 // changeRemoteEndpoint makes another endpoint of a Service that Envoy has unready.
 func (n *largeNode) changeRemoteEndpoint() {
 	s := n.remote.Service(n.changed % 10)
@@ -162,7 +182,7 @@ func (n *largeNode) call(target string, pod int) error {
 func (n *largeNode) addPeer() {
 	peer := n.remote.Peer(n.remote.Pods + n.added)
 	n.added++
-	// The pod also joins one of the first Services by name, whose clusters Envoy has at both sizes.
+	// The pod also joins a Service that Envoy has.
 	s := n.remote.Service(n.added % 10)
 	s.Ports[0].Endpoints = append(s.Ports[0].Endpoints, &meshv1.Endpoint{
 		Ip: peer.GetIp(), Port: 8080, PodNamespace: s.GetNamespace(), PodName: peer.GetName(), Node: peer.GetNode(),
