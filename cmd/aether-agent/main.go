@@ -21,7 +21,7 @@ import (
 func main() {
 	cmd := root()
 	os.Exit(run.Main("aether-agent", func(ctx context.Context) error {
-		go gcpace.Run(ctx, os.Getenv, nil)
+		go gcpace.RunLean(ctx, os.Getenv)
 		return cmd.ExecuteContext(ctx)
 	}))
 }

@@ -40,6 +40,22 @@ func (p phase) percent(live int64) int {
 // Run adapts the percentage to the live heap until ctx is done. It allows more garbage until loaded is closed,
 // unless loaded is nil. It returns at once if GOGC is set. A memory limit, such as GOMEMLIMIT, still applies.
 func Run(ctx context.Context, getenv func(string) string, loaded <-chan struct{}) {
+	adapt(ctx, getenv, loaded, phase.percent)
+}
+
+// RunLean is like Run, but allows less garbage. It is for a program on every node, whose heap is mostly encoded
+// records, which the collector does not scan.
+func RunLean(ctx context.Context, getenv func(string) string) {
+	adapt(ctx, getenv, nil, phase.leanPercent)
+}
+
+// leanPercent limits the garbage to 12 MiB or a quarter of the live heap, whichever is more.
+func (p phase) leanPercent(live int64) int {
+	const garbage, quarter = 12 << 20, 25
+	return min(p.percent(live), max(quarter, int(100*garbage/max(live, 1))))
+}
+
+func adapt(ctx context.Context, getenv func(string) string, loaded <-chan struct{}, percentFor func(phase, int64) int) {
 	if getenv("GOGC") != "" {
 		return
 	}
@@ -50,7 +66,7 @@ func Run(ctx context.Context, getenv func(string) string, loaded <-chan struct{}
 			p = loading
 		}
 		metrics.Read(live)
-		if percent := p.percent(int64(live[0].Value.Uint64())); percent != current {
+		if percent := percentFor(p, int64(live[0].Value.Uint64())); percent != current {
 			debug.SetGCPercent(percent) // stops the world briefly
 			current = percent
 		}

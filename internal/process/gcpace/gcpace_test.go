@@ -19,6 +19,14 @@ func TestPercentIsLowestWhenTheHeapFillsItsBudget(t *testing.T) {
 	}
 }
 
+func TestLeanPercentIsLowerOnlyForALargeHeap(t *testing.T) {
+	for liveMiB, want := range map[int64]int{0: 50, 24: 50, 30: 40, 48: 25, 200: 25, 400: 10} {
+		if got := running.leanPercent(liveMiB << 20); got != want {
+			t.Errorf("%d MiB: %d%%, want %d%%", liveMiB, got, want)
+		}
+	}
+}
+
 func TestRunSetsThePercentUnlessGOGCIsSet(t *testing.T) {
 	const initial = 77
 	for name, c := range map[string]struct {
