@@ -6,6 +6,7 @@ import (
 
 	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	statsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/stats/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
@@ -103,10 +104,14 @@ func decided(key, result string, orUndecided bool) *accesslogv3.AccessLogFilter 
 func (p Pod) denialReply() *hcmv3.ResponseMapper {
 	decidedBy := func(rule string) string { return "response.code_details.endsWith('[" + rule + "]')" }
 	byNoRule := decidedBy(NoRule) + " || " + decidedBy(OtherRequests)
-	text := celFormat(choose(byNoRule, "'no'", "'a Deny rule of an'")) + " AccessPolicy in namespace " + p.Namespace + " " +
-		celFormat(choose(byNoRule, "'allows'", "'forbids'")) + " " + p.caller().identity + " to call port " + p.caller().port + " of this " +
+	policy := " AccessPolicy in namespace " + p.Namespace
+	text := celFormat(choose(byNoRule, "'no"+policy+" allows'", "'a Deny rule of an"+policy+" forbids'")) +
+		" " + p.caller().identity + " to call port " + p.caller().port + " of this " +
 		celFormat(choose(decidedBy(NoRule), "'pod'", "'pod with this request'"))
-	denial := all(status(accesslogv3.ComparisonFilter_EQ, 403, "aether.local_reply.denied"), headerMatches(":path", ".+"))
+	hasPath := &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_HeaderFilter{HeaderFilter: &accesslogv3.HeaderFilter{
+		Header: &routev3.HeaderMatcher{Name: ":path", HeaderMatchSpecifier: &routev3.HeaderMatcher_PresentMatch{PresentMatch: true}},
+	}}}
+	denial := all(status(accesslogv3.ComparisonFilter_EQ, 403, "aether.local_reply.denied"), hasPath)
 	return &hcmv3.ResponseMapper{
 		Filter: denial, HeadersToAdd: []*corev3.HeaderValueOption{set(accessHeader, Denied, overwrite).GetAppend()},
 		BodyFormatOverride: &corev3.SubstitutionFormatString{Format: &corev3.SubstitutionFormatString_TextFormatSource{TextFormatSource: wire.Text(text)}},

@@ -36,6 +36,9 @@ func (p Pod) setClientCert() *mutationv3.HeaderMutation {
 }
 
 // removeClientCert removes the caller's identity header in every spelling that an application may accept.
-func removeClientCert() *mutationv3.HeaderMutation {
-	return removeMatching(wire.String(`x[-_]forwarded[-_]client[-_]cert`, true))
+func removeClientCert() (list []*mutationv3.HeaderMutation) {
+	for _, start := range []string{"x-forwarded-", "x-forwarded_", "x_forwarded-", "x_forwarded_"} {
+		list = append(list, remove(start+"client-cert"), remove(start+"client_cert"))
+	}
+	return list
 }

@@ -11,6 +11,7 @@ import (
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	earlyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
 	casev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/header_formatters/preserve_case/v3"
+	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -54,7 +55,11 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 	h1, h2 := MeshHTTP1(p), MeshHTTP2()
 	h1.AcceptHttp_10, h1.DefaultHostForHttp_10, h1.AllowCustomMethods = true, noHost, true
 	// After an upgrade to HTTP or TLS, the application would serve requests that Envoy never saw.
-	h1.IgnoreHttp_11Upgrade = append(h1.IgnoreHttp_11Upgrade, wire.String(`(?i)(?:h2c?|http|tls)(?:/.*)?`, true))
+	for _, protocol := range []string{"h2", "h2c", "http", "tls"} {
+		h1.IgnoreHttp_11Upgrade = append(h1.IgnoreHttp_11Upgrade,
+			&matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Exact{Exact: protocol}, IgnoreCase: true},
+			&matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: protocol + "/"}, IgnoreCase: true})
+	}
 	h2.MaxConcurrentStreams = wrapperspb.UInt32(meshStreams)
 	return &hcmv3.HttpConnectionManager{
 		StatPrefix:                   statPrefix,
@@ -76,7 +81,8 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 	}
 }
 
-// Filter returns the pod's connection manager as a network filter.
+// Filter returns the pod's connection manager as a network filter. Each pod has three, so they avoid regexes and CEL
+// expressions, which take 4 to 9 KiB each in Envoy.
 func (p Pod) Filter() (*listenerv3.Filter, error) {
 	var pack wire.Packer
 	var err error
@@ -136,7 +142,8 @@ func (p Pod) earlyMutations() []*mutationv3.HeaderMutation {
 	}
 	switch {
 	case p.Inbound:
-		return append(list, removeClientCert(), set(ScopeHeader, p.Scope, overwrite))
+		list = append(list, removeClientCert()...)
+		return append(list, set(ScopeHeader, p.Scope, overwrite))
 	case p.Collector:
 		return append(list, set(ScopeHeader, SamplingScope(p.Namespace), overwrite))
 	}
@@ -157,7 +164,7 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 	}
 	if p.Inbound {
 		use(accessFilter, &rbacv3.RBAC{})
-		restore.RequestTrailersMutations = []*mutationv3.HeaderMutation{removeClientCert()}
+		restore.RequestTrailersMutations = removeClientCert()
 	} else {
 		if p.Collector {
 			use(sampleFilter, requestMutations(set(ScopeHeader, serviceScope, overwrite)))

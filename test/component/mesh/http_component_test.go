@@ -130,6 +130,17 @@ func TestUpgrades(t *testing.T) {
 			}
 		}
 
+		for _, protocol := range []string{"h2", "H2C", "HTTP/2.0", "tls", "TLS/1.2"} {
+			c := from.dial(t, raw.address)
+			c.send(request + upgrade(protocol))
+			app := accept(t, listener)
+			if head := app.head(); strings.Contains(strings.ToLower(head), "upgrade:") {
+				t.Errorf("the application received an upgrade to %s:\n%s", protocol, head)
+			}
+			app.send("HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+			c.response()
+		}
+
 		// The application must not read the bytes after a declined upgrade as another request.
 		c := from.dial(t, raw.address)
 		c.send(request + upgrade("unknown") + request + "x-forwarded-client-cert: forged\r\n\r\n")
