@@ -28,8 +28,9 @@ func TestAPodNeverUsesAnothersIdentity(t *testing.T) {
 		clients := []client{callers[0].client(t, h2), callers[1].client(t, h2)}
 		for i := range 20 {
 			forged := "URI=" + callers[1-i%2].identity
+			alias := fmt.Sprintf("X%cForwarded%cClient%cCert", "-_"[i&1], "-_"[i>>1&1], "-_"[i>>2&1])
 			for _, address := range []string{cart.address, to.address(echoPort)} {
-				got := clients[i%2].get(address, "x-forwarded-client-cert", forged, "x_forwarded_client_cert", forged)
+				got := clients[i%2].get(address, "x-forwarded-client-cert", forged, "x_forwarded_client_cert", forged, alias, forged)
 				if got.caller() != callers[i%2].identity || got.Protocol != version || strings.Contains(got.body, forged) {
 					t.Fatalf("%s from %s to %s: the application received %s", version, callers[i%2].name, address, got.body)
 				}
@@ -99,6 +100,31 @@ func TestInboundAdmitsOnlyTheTrustDomain(t *testing.T) {
 	}
 	must.NoError(r.t, request(valid, "8080", "http/1.1"))
 	must.NoError(r.t, request(valid, "8080", mesh.ALPNTCP))
+}
+
+func TestTheKeyExchangeIsPostQuantum(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, plan.Config{})
+	enrolled, peer := r.pod("web", "front"), r.plainPod("shop", "cart")
+	enrolled.serve(t, echoPort)
+	peer.identity = identity("shop", "cart")
+	listener := peer.Listen(t, fmt.Sprint(":", mesh.InboundPort))
+	db := r.service("db", isTCP, peer.endpoint(echoPort))
+	r.sync()
+	// The peer also offers classical groups, so the result shows the preference of Envoy's inbound side.
+	config := &tls.Config{
+		Certificates:       []tls.Certificate{*r.issue(r.ca, peer.identity).TLS()},
+		InsecureSkipVerify: true, ServerName: "8080", NextProtos: []string{mesh.ALPNTCP},
+	}
+	check := func(side string, conn *tls.Conn) {
+		must.NoError(t, conn.HandshakeContext(t.Context()))
+		if s := conn.ConnectionState(); s.CurveID != tls.X25519MLKEM768 || s.HelloRetryRequest {
+			t.Errorf("the %s side uses %v; second ClientHello: %t", side, s.CurveID, s.HelloRetryRequest)
+		}
+	}
+	check("inbound", tls.Client(peer.dial(t, enrolled.address(mesh.InboundPort)).Conn, config))
+	enrolled.dial(t, db.address)
+	check("outbound", tls.Server(accept(t, listener).Conn, config))
 }
 
 func TestAFirstCallSucceedsWithoutTheAgent(t *testing.T) {
