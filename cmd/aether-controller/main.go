@@ -42,6 +42,7 @@ func root() *cobra.Command {
 			tuneBuffers()
 			loaded := make(chan struct{})
 			go gcpace.Run(cmd.Context(), os.Getenv, loaded)
+			go gcpace.ReleaseWhenIdle(cmd.Context(), os.Getenv)
 			p := telemetry.Program{Component: "controller", Namespace: f.common.ReleaseNamespace, Debug: f.debug, Flags: f.common.OTLP}
 			return run.Failed(p.Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
 				cfg, err := f.config()

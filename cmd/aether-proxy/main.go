@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/process/gcpace"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/process/version"
@@ -34,6 +35,8 @@ func root() *cobra.Command {
 			if err := f.complete(); err != nil {
 				return err
 			}
+			// The proxy keeps the default GOGC, because requests that call it would pay for more collections.
+			go gcpace.ReleaseWhenIdle(cmd.Context(), os.Getenv)
 			c := f.config
 			return run.Failed(f.core.Program("proxy").Run(cmd.Context(), cmd.ErrOrStderr(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
 				c.Log, c.Metrics, c.Telemetry = log, metrics, exports
