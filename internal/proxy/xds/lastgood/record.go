@@ -89,8 +89,8 @@ func (im *Image) Record() Record {
 	}
 }
 
-// encode writes three length-delimited messages: the changes, the fallbacks and the NACK details.
-func (r Record) encode() ([]byte, error) {
+// messages returns the three messages that a record is stored as: the changes, the fallbacks and the NACK details.
+func (r Record) messages() []proto.Message {
 	step := &discoveryv1.Snapshot{
 		Version:   r.Version,
 		Watermark: &discoveryv1.Watermark{Epoch: r.Mark.Epoch, Positions: r.Mark.Positions},
@@ -103,13 +103,7 @@ func (r Record) encode() ([]byte, error) {
 	for _, f := range r.Refused {
 		reasons.Errors = append(reasons.Errors, &discoveryv1.ResourceError{TypeUrl: f.TypeURL, Name: f.Name.Name, Detail: f.Detail})
 	}
-	var b bytes.Buffer
-	for _, m := range []proto.Message{step, &discoveryv1.Snapshot{Resources: toProto(r.Fallback)}, reasons} {
-		if _, err := protodelim.MarshalTo(&b, m); err != nil {
-			return nil, fmt.Errorf("encode record: %w", err)
-		}
-	}
-	return b.Bytes(), nil
+	return []proto.Message{step, &discoveryv1.Snapshot{Resources: toProto(r.Fallback)}, reasons}
 }
 
 func decode(data []byte) (Record, error) {

@@ -1,7 +1,6 @@
 package lastgood
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,6 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 )
 
 const (
@@ -90,12 +92,13 @@ func replay(data []byte) (im *Image, good, base int64) {
 // Append persists r. im must already include r. The cost is proportional to r, except when the file is
 // compacted.
 func (s *Store) Append(r Record, im *Image) error {
-	framed, err := frame(r)
+	messages := r.messages()
+	if s.gap || s.size+int64(framedSize(messages)) > 2*s.base+slack {
+		return s.compact(im)
+	}
+	framed, err := frame(messages)
 	if err != nil {
 		return fmt.Errorf("append to last-good: %w", err)
-	}
-	if s.gap || s.size+int64(len(framed)) > 2*s.base+slack {
-		return s.compact(im)
 	}
 	// A single write means that a crash can damage only the last record.
 	n, err := s.file.Write(s.compress(framed))
@@ -112,7 +115,7 @@ func (s *Store) Append(r Record, im *Image) error {
 
 // compact atomically replaces the file with a single record of im.
 func (s *Store) compact(im *Image) error {
-	framed, err := frame(im.Record())
+	framed, err := frame(im.Record().messages())
 	if err != nil {
 		return fmt.Errorf("compact last-good: %w", err)
 	}
@@ -151,20 +154,33 @@ func (s *Store) Close() error {
 	return nil
 }
 
-func frame(r Record) ([]byte, error) {
-	body, err := r.encode()
-	if err != nil {
-		return nil, err
+// framedSize returns the length of the result of frame.
+func framedSize(messages []proto.Message) int {
+	size := header
+	for _, m := range messages {
+		size += protowire.SizeBytes(proto.Size(m))
 	}
-	if len(body) > 1<<31 {
-		return nil, fmt.Errorf("record of %d bytes is too large", len(body))
+	return size
+}
+
+// frame returns a header and the length-delimited messages. It allocates only once, because a record may hold the
+// whole configuration.
+func frame(messages []proto.Message) ([]byte, error) {
+	size := framedSize(messages)
+	if size-header > 1<<31 {
+		return nil, fmt.Errorf("record of %d bytes is too large", size-header)
 	}
-	var b bytes.Buffer
-	b.Grow(header + len(body))
-	var h [header]byte
-	binary.BigEndian.PutUint32(h[:], uint32(len(body)))
-	binary.BigEndian.PutUint32(h[4:], crc32.Checksum(body, castagnoli))
-	b.Write(h[:])
-	b.Write(body)
-	return b.Bytes(), nil
+	framed := make([]byte, header, size)
+	for _, m := range messages {
+		var err error
+		framed = protowire.AppendVarint(framed, uint64(proto.Size(m)))
+		framed, err = proto.MarshalOptions{}.MarshalAppend(framed, m)
+		if err != nil {
+			return nil, fmt.Errorf("encode record: %w", err)
+		}
+	}
+	body := framed[header:]
+	binary.BigEndian.PutUint32(framed, uint32(len(body)))
+	binary.BigEndian.PutUint32(framed[4:], crc32.Checksum(body, castagnoli))
+	return framed, nil
 }
