@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -19,34 +20,76 @@ type PackedMatch struct {
 	from        key.Name
 	rule, index int
 
-	// route is nil if the remaining fields describe the whole route.
+	// route holds all that the remaining fields do not, and may be shared with other matches. It is nil if
+	// the match only forwards.
 	route         *envoy.Route
-	name, cluster string
+	policies      []route.AppliedPolicy
+	name, cluster string // cluster and weight are set only for a single backend
 	path          envoy.PathMatch
 	weight        uint32
 }
 
+// recentRoutes is the number of distinct routes that a [Packer] compares a match with.
+const recentRoutes = 16
+
+// Packer packs matches so that those with the same settings share their memory. Most Ingresses have only the
+// defaults of their class. The zero value is ready to use. It is not safe for concurrent use.
+type Packer struct {
+	recent []*envoy.Route // most recently used first
+}
+
+// Pack is like [Packer.Pack], but shares memory only among the given matches.
+func Pack(matches []Match) []PackedMatch { return new(Packer).Pack(matches) }
+
 // Pack packs matches, in the same order.
-func Pack(matches []Match) []PackedMatch {
+func (k *Packer) Pack(matches []Match) []PackedMatch {
 	list := make([]PackedMatch, len(matches))
 	for i := range matches {
 		m, p := &matches[i], &list[i]
 		*p = PackedMatch{Hostnames: m.Hostnames, Footprint: m.Footprint, rank: m.Rank, created: m.Created, from: m.From, rule: m.Rule, index: m.Index}
-		if m.OnlyForwards() {
-			p.name, p.path, p.cluster, p.weight = m.Name, m.Path, m.Backends[0].Cluster, m.Backends[0].Weight
-		} else {
-			p.route = new(m.Route)
+		p.name, p.path, p.policies = m.Name, m.Path, m.Policies
+		if len(m.Backends) == 1 {
+			p.cluster, p.weight = m.Backends[0].Cluster, m.Backends[0].Weight
+		}
+		if !m.OnlyForwards() {
+			p.route = k.share(m.Route)
 		}
 	}
 	return list
 }
 
-// Route returns the match's route.
-func (p *PackedMatch) Route() envoy.Route {
-	if p.route != nil {
-		return *p.route
+// share returns r without the fields that a [PackedMatch] holds itself. It reuses an equal, recent result.
+func (k *Packer) share(r envoy.Route) *envoy.Route {
+	r.Name, r.Path, r.Policies = "", envoy.PathMatch{}, nil
+	r.Backends = withTarget(r.Backends, "", 0)
+	shared := &r
+	if i := slices.IndexFunc(k.recent, func(o *envoy.Route) bool { return reflect.DeepEqual(o, shared) }); i >= 0 {
+		shared = k.recent[i]
+		k.recent = slices.Delete(k.recent, i, i+1)
 	}
-	return envoy.Route{Name: p.name, Path: p.path, Backends: []envoy.WeightedBackend{{Cluster: p.cluster, Weight: p.weight}}}
+	k.recent = slices.Insert(k.recent[:min(len(k.recent), recentRoutes-1)], 0, shared)
+	return shared
+}
+
+// withTarget returns a copy of a single backend with another cluster and weight. It returns other lists unchanged.
+func withTarget(backends []envoy.WeightedBackend, cluster string, weight uint32) []envoy.WeightedBackend {
+	if len(backends) != 1 {
+		return backends
+	}
+	only := backends[0]
+	only.Cluster, only.Weight = cluster, weight
+	return []envoy.WeightedBackend{only}
+}
+
+// Route returns the match's route. The caller must not modify the values that it points to.
+func (p *PackedMatch) Route() envoy.Route {
+	if p.route == nil {
+		return envoy.Route{Name: p.name, Path: p.path, Backends: []envoy.WeightedBackend{{Cluster: p.cluster, Weight: p.weight}}}
+	}
+	r := *p.route
+	r.Name, r.Path, r.Policies = p.name, p.path, p.policies
+	r.Backends = withTarget(r.Backends, p.cluster, p.weight)
+	return r
 }
 
 // Unpack returns the match.

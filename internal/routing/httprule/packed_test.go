@@ -2,6 +2,7 @@ package httprule
 
 import (
 	"reflect"
+	"strconv"
 	"testing"
 	"time"
 
@@ -46,6 +47,34 @@ func TestUnpackRestoresTheMatch(t *testing.T) {
 		if compact, want := packed.route == nil, name == "plain" || name == "invalid backend"; compact != want {
 			t.Errorf("%s: compact is %t, want %t", name, compact, want)
 		}
+	}
+}
+
+func TestMatchesShareOnlyEqualSettings(t *testing.T) {
+	var packer Packer
+	var matches []Match
+	var packed []PackedMatch
+	for i := range 4 * recentRoutes {
+		m, name := plainMatch(), strconv.Itoa(i)
+		m.Name, m.Path.Value, m.Backends[0].Cluster = name, "/"+name, name
+		m.Policies = []route.AppliedPolicy{{Section: name}}
+		m.Request.Remove = []string{"common"}
+		if i%2 == 1 {
+			m.Request.Remove = []string{name}
+		}
+		matches = append(matches, m)
+		packed = append(packed, packer.Pack([]Match{m})...)
+	}
+	for i := range matches {
+		if diff := cmp.Diff(matches[i], packed[i].Unpack(), cmpopts.IgnoreUnexported(Match{})); diff != "" {
+			t.Errorf("match %d (-want +got):\n%s", i, diff)
+		}
+		if shared, want := packed[i].route == packed[0].route, i%2 == 0; shared != want {
+			t.Errorf("match %d: shared is %t, want %t", i, shared, want)
+		}
+	}
+	if len(packer.recent) != recentRoutes {
+		t.Errorf("the packer retains %d routes, want %d", len(packer.recent), recentRoutes)
 	}
 }
 

@@ -141,8 +141,7 @@ func (p *gatewayParents) publish(c *incremental.Node, k object.Key, b *binding) 
 	p.register(c, k, b)
 	for served := range b.byListener() {
 		for _, h := range served.Hosts {
-			// An invalid match could have selected any request, so no request for the host may fall through.
-			p.config.Serve(c, h, k, served.Packed, served.Incomplete())
+			p.config.Serve(c, h, k, served.Packed, served.Final)
 		}
 	}
 }

@@ -67,7 +67,8 @@ func (x *ingressCompiler) add(conditionType string, p condition.Problem) {
 
 // compile returns the rules of a virtual host with their policies applied, and adds their backends to the binding.
 func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
-	out := listenerRules{Hosts: []key.Host{site.Host}}
+	var out routepolicy.Rules
+	final := false
 	var list []expansion.Rule
 	for _, h := range site.Of {
 		var hostnames []string
@@ -81,9 +82,9 @@ func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
 			}
 			list, out.Matches = append(list, rule), append(out.Matches, m)
 		}
-		out.Final = out.Final || h.Final
+		final = final || h.Final
 	}
-	x.applyPolicies(site, list, &out.Rules)
+	x.applyPolicies(site, list, &out)
 	for i := range out.Matches {
 		m := &out.Matches[i]
 		m.Unavailable = m.Direct == nil && m.Redirect == nil && (len(m.Backends) == 0 || slices.ContainsFunc(m.Backends, func(b envoy.WeightedBackend) bool { return b.Cluster == "" }))
@@ -95,8 +96,7 @@ func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
 	if site.Listener.Secure {
 		x.requestTLS(site, b, &out.Set)
 	}
-	out.Packed, out.Matches, out.Sections, out.Unusable = httprule.Pack(out.Matches), nil, nil, nil
-	return out
+	return x.retain([]key.Host{site.Host}, out, final)
 }
 
 // match converts a rule. An invalid rule keeps its precedence and answers 503. If its conditions are invalid, it

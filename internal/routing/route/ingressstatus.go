@@ -50,7 +50,8 @@ func (r *Routes) IngressStatus(c *incremental.Node, k object.Key, state IngressS
 			}
 		}
 		if len(required) > 0 {
-			s.Requirements = []report.Requirement{{Scope: b.Scopes[0], Resources: resource.SortNames(required)}}
+			required = slices.Clone(resource.SortNames(required)) // frees the space of duplicates
+			s.Requirements = []report.Requirement{{Scope: b.Scopes[0], Resources: required}}
 		}
 	}
 	value.Parents = []gatewayv1.RouteParentStatus{{

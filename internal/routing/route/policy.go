@@ -7,6 +7,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -16,10 +17,23 @@ import (
 
 // listenerRules holds the rules that some of a binding's virtual hosts serve.
 type listenerRules struct {
-	Hosts []key.Host
-	routepolicy.Rules
-	Packed []httprule.PackedMatch // replaces Rules.Matches
-	Final  bool                   // only for an Ingress; see [Config.Serve]
+	Hosts  []key.Host
+	Packed []httprule.PackedMatch
+	// Final keeps unmatched requests from broader hosts. An invalid match sets it, because it could have selected any request.
+	Final bool
+
+	// See [routepolicy.Rules].
+	Backends, Referenced []key.Service
+	Resources            []*resource.Resource
+	Footprint            int64
+}
+
+// retain returns the parts of finished rules that the graph still needs.
+func (r *Routes) retain(hosts []key.Host, from routepolicy.Rules, final bool) listenerRules {
+	return listenerRules{
+		Hosts: hosts, Packed: r.packer.Pack(from.Matches), Final: final,
+		Backends: from.Backends, Referenced: from.Referenced, Resources: from.Resources, Footprint: from.Footprint,
+	}
 }
 
 // size estimates the bytes of Envoy memory that the rules use in one virtual host.
@@ -37,7 +51,8 @@ func (b *binding) byListener() iter.Seq[listenerRules] {
 		switch {
 		case len(b.Hosts) == 0:
 		case b.WithPolicies == nil:
-			yield(listenerRules{Hosts: b.Hosts, Rules: routepolicy.Rules{Set: b.rules().Set}, Packed: b.Packed})
+			own := b.rules()
+			yield(listenerRules{Hosts: b.Hosts, Packed: b.Packed, Final: own.Incomplete(), Backends: own.Backends})
 		default:
 			slices.Values(b.WithPolicies)(yield)
 		}
@@ -71,9 +86,8 @@ func (p *gatewayParents) applyPolicies(c *incremental.Node, from *source, b *bin
 		p.setRules(c, b, parent, from.compileFor(c, p, b))
 	}
 	for i, at := range sites {
-		served := &b.WithPolicies[i]
-		served.Rules = p.config.Policies.Apply(c, at, b.Compiled.Set)
-		served.Packed, served.Matches = httprule.Pack(served.Matches), nil
+		applied := p.config.Policies.Apply(c, at, b.Compiled.Set)
+		b.WithPolicies[i] = p.retain(b.WithPolicies[i].Hosts, applied, applied.Incomplete())
 	}
 }
 

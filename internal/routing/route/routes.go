@@ -102,6 +102,7 @@ type Routes struct {
 	TLS incremental.Group[key.Host, object.Key, HostTLS]
 
 	config    Config
+	packer    httprule.Packer
 	gateways  *gatewayParents
 	layer4    *layer4Parents
 	ingresses ingressParents
