@@ -159,8 +159,7 @@ func (s Scope) misdirected() *routev3.VirtualHost {
 	return m
 }
 
-// catchAllRoute returns a route that responds to every request with status. The empty prefix also matches
-// "OPTIONS *".
+// catchAllRoute returns a route that responds to every request with status.
 func catchAllRoute(host string, status uint32) *routev3.Route {
 	return &routev3.Route{
 		Name:   fmt.Sprintf("%s|%d", host, status),

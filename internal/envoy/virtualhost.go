@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/check"
@@ -80,7 +81,7 @@ func (s Scope) virtualHosts() ([]*routev3.VirtualHost, error) {
 		}
 		name := hcm.ScopeKey(s.Table, v.Host)
 		// Without a final route, the fallback filter looks the request up in the table's scope "*".
-		if s.Host == anyHost || v.Fallback == "" {
+		if s.Host == anyHost || v.Fallback == "" && !endsWithCatchAll(own) {
 			own = append(own, catchAllRoute(name, 404))
 		}
 		host := &routev3.VirtualHost{Name: name, Domains: domains(v.Host), Routes: own}
@@ -90,6 +91,13 @@ func (s Scope) virtualHosts() ([]*routev3.VirtualHost, error) {
 		list = append(list, host)
 	}
 	return list, nil
+}
+
+// endsWithCatchAll reports whether the last route matches every request, so that a further one would only cost
+// memory. Envoy itself answers 404 if a request's path does not start with a slash.
+func endsWithCatchAll(routes []*routev3.Route) bool {
+	everything := &routev3.RouteMatch{PathSpecifier: &routev3.RouteMatch_Prefix{Prefix: "/"}}
+	return len(routes) > 0 && proto.Equal(routes[len(routes)-1].GetMatch(), everything)
 }
 
 // copyFallbacks returns the routes of each host, followed by those of its fallbacks.

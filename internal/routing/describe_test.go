@@ -252,7 +252,10 @@ func describeResource(r *resource.Resource) any {
 				routes = append(routes, describeRoute(route))
 			}
 			if final := v.GetRoutes()[last]; !strings.HasPrefix(final.GetName(), v.GetName()) {
-				routes = append(routes, describeRoute(final), "else *others")
+				routes = append(routes, describeRoute(final))
+				if !proto.Equal(final.GetMatch(), &routev3.RouteMatch{PathSpecifier: &routev3.RouteMatch_Prefix{Prefix: "/"}}) {
+					routes = append(routes, "else *others")
+				}
 			} else if status := final.GetDirectResponse().GetStatus(); status != 404 { // 404 is the default fallback
 				routes = append(routes, fmt.Sprintf("else %d", status))
 			}

@@ -38,6 +38,17 @@ type AppliedPolicy struct {
 	Paths          []OwnPath
 }
 
+// needsPolicyMetadata is false if the route has only the traffic settings of an Ingress. Nearly every Ingress
+// has those, the route's name identifies the Ingress, and the metadata takes 1.3 kB in Envoy.
+func (r Route) needsPolicyMetadata() bool {
+	for _, p := range r.Policies {
+		if !p.Inline || p.Denies {
+			return true
+		}
+	}
+	return r.protected()
+}
+
 // applyPolicies makes the given Envoy routes run the filters of r's policies.
 func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 	if len(r.Policies) == 0 && len(r.Chains) == 0 {
@@ -59,7 +70,9 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 		}
 	}
 	for _, m := range list {
-		m.Metadata = &corev3.Metadata{FilterMetadata: map[string]*structpb.Struct{PolicyMetadata: names}}
+		if r.needsPolicyMetadata() {
+			m.Metadata = &corev3.Metadata{FilterMetadata: map[string]*structpb.Struct{PolicyMetadata: names}}
+		}
 		if m.GetTypedPerFilterConfig() == nil {
 			m.TypedPerFilterConfig = map[string]*anypb.Any{}
 		}
