@@ -99,10 +99,12 @@ func (c Config) refuseConnectionsAt() int64 {
 }
 
 // allocator makes tcmalloc return free memory to the kernel before it grows beyond the budget. It also does
-// so continuously, because the kernel's socket buffers need the same memory.
+// so continuously, because the kernel's socket buffers need the same memory. Without a limit, that returns the
+// memory that large updates leave behind.
 func (c Config) allocator() *bootstrapv3.MemoryAllocatorManager {
 	if c.MemoryLimit == 0 {
-		return nil
+		const bytesPerSecond = 8 << 20
+		return &bootstrapv3.MemoryAllocatorManager{BytesToRelease: bytesPerSecond}
 	}
 	return &bootstrapv3.MemoryAllocatorManager{
 		SoftMemoryLimitBytes: wrapperspb.UInt64(c.heapBudget()),
