@@ -58,7 +58,7 @@ func TestKernelMemoryOfADownload(t *testing.T) {
 
 // Only cgroup v2 charges for socket buffers, so make kernel-test repeats this test.
 func TestLongSlowTransfersAreShed(t *testing.T) {
-	const transfers = 500 // each holds 1 to 3 MiB
+	const transfers = 1300 // ten times the number that gets the Envoy of 0.3.0 OOM-killed
 	for name, tt := range map[string]struct {
 		transfer   flood.Transfer
 		http2, tcp bool
