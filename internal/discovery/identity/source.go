@@ -110,7 +110,7 @@ func New(cfg Config) (*Source, error) {
 // network and file errors.
 func (s *Source) Run(ctx context.Context) error {
 	var try retry
-	poll := time.NewTicker(s.cfg.Poll)
+	poll := time.NewTimer(run.UntilTick(s.cfg.Poll))
 	defer poll.Stop()
 	timer := time.NewTimer(0) // fires when the next attempt is due
 	defer timer.Stop()
@@ -124,6 +124,7 @@ func (s *Source) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-poll.C:
+			poll.Reset(run.UntilTick(s.cfg.Poll))
 			s.trust.reload()
 			s.clients.CloseUntrusted(s.PeerRoots(), s.cfg.Log)
 			if _, pushed := s.Roots(); !slices.Equal(pushed, roots) { // a root may have become valid

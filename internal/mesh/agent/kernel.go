@@ -90,7 +90,7 @@ func (k *kernel) retry(ctx context.Context) error {
 // repairGuard maintains the node's table until ctx is done. Only the owner of the node runs it.
 func (k *kernel) repairGuard(ctx context.Context) error {
 	defer k.guardErr.Store(nil)
-	for run.Sleep(ctx, guardInterval) == nil {
+	for run.Sleep(ctx, run.UntilTick(guardInterval)) == nil {
 		// A firewall manager can interrupt one attempt.
 		err := k.Guard.Repair()
 		if err != nil {

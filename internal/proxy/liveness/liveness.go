@@ -65,6 +65,9 @@ func (m *Monitor) Run(ctx context.Context) error {
 		if m.missed.Swap(missed) != missed {
 			m.changed.Send()
 		}
+		if missed == 0 {
+			return run.NextTick(interval)
+		}
 		return time.Now().Add(interval)
 	})
 }

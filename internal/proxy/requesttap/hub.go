@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
@@ -128,13 +129,11 @@ func (h *Hub) Record(message calllog.Raw) {
 
 // Run ends the taps that nobody reads, and keeps Envoy's runtime key in line with the others, until ctx is done.
 func (h *Hub) Run(ctx context.Context) error {
-	ticker := time.NewTicker(checkInterval)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-ticker.C:
+		case <-time.After(run.UntilTick(checkInterval)):
 			h.update(ctx)
 		}
 	}

@@ -69,7 +69,7 @@ func Open(c Config) *Source {
 func (s *Source) Run(ctx context.Context) error {
 	return run.Loop(ctx, nil, func(context.Context) time.Time {
 		s.reload()
-		return time.Now().Add(interval)
+		return run.NextTick(interval)
 	})
 }
 
