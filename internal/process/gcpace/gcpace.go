@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"aether.io/aether/internal/process/run"
 )
 
 const (
@@ -35,6 +37,14 @@ var (
 func (p phase) percent(live int64) int {
 	garbage := max(heapBudget-live, (live-heapBudget)/2)
 	return max(minPercent, int(min(int64(p.maxPercent), 100*garbage/max(live, 1))))
+}
+
+// pause returns the time until the next check. It is longer while the heap could double without changing the percentage.
+func (p phase) pause(live int64) time.Duration {
+	if p == running && live < heapBudget && p.percent(2*live) == p.maxPercent {
+		return run.UntilTick(time.Second)
+	}
+	return p.interval
 }
 
 // Run adapts the percentage to the live heap until ctx is done. It allows more garbage until loaded is closed,
@@ -75,7 +85,7 @@ func adapt(ctx context.Context, getenv func(string) string, loaded <-chan struct
 			return
 		case <-loaded:
 			loaded = nil
-		case <-time.After(p.interval):
+		case <-time.After(p.pause(int64(live[0].Value.Uint64()))):
 		}
 	}
 }
