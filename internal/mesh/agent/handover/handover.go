@@ -27,6 +27,8 @@ import (
 const (
 	// pollInterval is the time between checks of the other agents.
 	pollInterval = 100 * time.Millisecond
+	// settledInterval applies instead while the agent serves the node alone.
+	settledInterval = time.Second
 	// countInterval is the time between counts of Envoy's connections, for which it scans all statistics.
 	countInterval = time.Second
 	// claimAttempts outlasts another agent's check of a slot, which locks it briefly.
@@ -76,6 +78,7 @@ type Coordinator struct {
 	slot  mesh.Slot
 	lock  *os.File
 	done  chan struct{}
+	begun run.Signal
 
 	// Only Run uses these fields.
 	state     state
@@ -114,6 +117,7 @@ func Open(ctx context.Context, c Config) (*Coordinator, error) {
 	}
 	return &Coordinator{
 		c: c, board: b, slot: a.Slot, lock: lock, done: make(chan struct{}), state: state{self: self}, published: self,
+		begun:   run.NewSignal(),
 		closing: true, // an earlier process may have started a drain
 		current: State{Unready: errors.New("the agent has not checked for other agents yet")},
 	}, nil
@@ -137,6 +141,7 @@ func (h *Coordinator) Begin() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.current.StoppingSince = since(h.current.StoppingSince, true, time.Now())
+	h.begun.Send()
 }
 
 // Begun returns when Begin was first called.
@@ -147,11 +152,13 @@ func (h *Coordinator) Done() <-chan struct{} { return h.done }
 
 // Run takes and releases the node until ctx is done or Config.Own fails.
 func (h *Coordinator) Run(ctx context.Context) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
 	for {
 		if err := h.step(ctx); err != nil {
 			return err
+		}
+		pause := pollInterval
+		if h.state.isSettled(h.state.peers) {
+			pause = run.UntilTick(settledInterval)
 		}
 		var ended <-chan struct{}
 		if h.term != nil {
@@ -162,7 +169,8 @@ func (h *Coordinator) Run(ctx context.Context) error {
 			return h.release()
 		case <-ended:
 			return h.release()
-		case <-tick.C:
+		case <-h.begun:
+		case <-time.After(pause):
 		}
 	}
 }
