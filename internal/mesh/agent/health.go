@@ -28,8 +28,11 @@ const (
 	InvalidMeshConfig     = "InvalidMeshConfig"
 )
 
-// checkInterval is the time between checks of the components that do not signal changes.
-const checkInterval = 250 * time.Millisecond
+// Times between checks of the components that do not signal changes. Each readiness probe also checks them.
+const (
+	checkInterval = 250 * time.Millisecond
+	readyInterval = time.Second // while the agent is Ready
+)
 
 // finding is the result of one check.
 type finding struct {
@@ -55,8 +58,11 @@ func newMonitor(a *agent) *monitor {
 // Run keeps the checks current until ctx is done.
 func (m *monitor) Run(ctx context.Context) error {
 	return run.Loop(ctx, m.wake, func(context.Context) time.Time {
-		m.state()
-		return time.Now().Add(checkInterval)
+		s := m.state()
+		if s.State == health.Ready {
+			return run.NextTick(readyInterval)
+		}
+		return run.NextTick(checkInterval)
 	})
 }
 
