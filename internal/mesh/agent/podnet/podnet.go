@@ -26,6 +26,8 @@ import (
 const (
 	// resync is the time between checks that the namespace exists and the table is intact.
 	resync = 30 * time.Second
+	// resyncStep groups the checks of several pods, which then share a wakeup of the process.
+	resyncStep = 3 * time.Second
 	// Bounds of the delay between polls of the sockets, and between attempts after an error.
 	minPoll = 2 * time.Millisecond
 	maxPoll = time.Second
@@ -213,10 +215,10 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	now, status := time.Now(), old
 	full := !now.Before(w.resyncAt)
 	err := w.sync(spec, &status, full)
-	w.checkStack(&status, now)
+	w.checkStack(&status, now, full)
 	status.Gone, status.Error = errors.Is(err, netns.ErrGone), ""
 	if err == nil && full {
-		w.resyncAt = now.Add(backoff.Jitter(resync, 0.1))
+		w.resyncAt = run.NextTick(resyncStep).Add(backoff.Jitter(resync, 0.1).Round(resyncStep) - resyncStep)
 		if old.Rules != nil { // skipped while the pod starts
 			w.closeLostConnections()
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // firstStackDelay is the delay after the first check of a sandbox's network stack. It doubles up to resync,
-// because a runtime takes over the interface shortly after CNI ADD.
+// because a runtime takes over the interface shortly after CNI ADD. Later checks are part of each resync.
 const firstStackDelay = 500 * time.Millisecond
 
 // stackCheck schedules the checks of a sandbox's network stack.
@@ -22,16 +22,16 @@ type stackCheck struct {
 
 // before returns the earlier of t and the next check.
 func (c stackCheck) before(t time.Time) time.Time {
-	if c.at.Before(t) {
+	if c.delay < resync && c.at.Before(t) {
 		return c.at
 	}
 	return t
 }
 
 // checkStack updates status.ForeignStack if a check is due. A failure keeps the last result.
-func (w *Worker) checkStack(status *Status, now time.Time) {
+func (w *Worker) checkStack(status *Status, now time.Time, full bool) {
 	c := &w.stack
-	if now.Before(c.at) {
+	if now.Before(c.at) && (!full || c.delay < resync) {
 		return
 	}
 	c.delay = min(max(2*c.delay, firstStackDelay), resync)
