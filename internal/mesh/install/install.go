@@ -21,9 +21,15 @@ import (
 	"aether.io/aether/internal/process/run"
 )
 
-// pollInterval is how often the files are checked. Polling a few small files is cheap, works on nodes
-// that have run out of inotify instances, and limits the write rate if the primary CNI reverts each edit.
-const pollInterval = 200 * time.Millisecond
+const (
+	// pollInterval is the time between checks after a write or a failure, and on a node without a free inotify
+	// instance. It limits the write rate if the primary CNI reverts each edit.
+	pollInterval = 200 * time.Millisecond
+	// settleTime lets another program finish its change before the files are checked.
+	settleTime = 100 * time.Millisecond
+	// resyncInterval bounds the delay for a change that inotify does not report, such as a mount.
+	resyncInterval = 10 * time.Second
+)
 
 // Config configures an Installer.
 type Config struct {
@@ -48,6 +54,9 @@ type Installer struct {
 	conflict     conflictDetector
 	dropInError  run.LastError
 	durabilityOf func(dir string) (durability, error)
+	newWatcher   func() (*watcher, error)
+	resync       time.Duration
+	failure      run.LastError
 
 	mu    sync.Mutex
 	state error // guarded by mu
@@ -63,7 +72,10 @@ func New(c Config) (*Installer, error) {
 	if c.BinDir == "" || c.ConfDir == "" {
 		return nil, errors.New("the CNI binary and configuration directories are required")
 	}
-	return &Installer{c: c, installed: map[string]fs.FileInfo{}, durabilityOf: durabilityOf, state: errors.New("the CNI plugin is not installed yet")}, nil
+	return &Installer{
+		c: c, installed: map[string]fs.FileInfo{}, durabilityOf: durabilityOf, newWatcher: newWatcher, resync: resyncInterval,
+		state: errors.New("the CNI plugin is not installed yet"),
+	}, nil
 }
 
 // Ready returns nil if the latest check found the plugin installed, or else the reason why it is not.
@@ -76,20 +88,37 @@ func (i *Installer) Ready() error {
 // Run installs the plugin and restores it after any change, until ctx is done. It retries all failures,
 // which Ready reports. The plugin stays installed when Run returns.
 func (i *Installer) Run(ctx context.Context) error {
-	var last run.LastError
-	return run.Loop(ctx, nil, func(context.Context) time.Time {
-		err := i.sync()
-		if err == nil || errors.Is(err, errConflict) {
-			err = i.conflict.err()
+	w, err := i.newWatcher()
+	if err != nil {
+		i.c.Log.Info("cannot watch the CNI directories, so they are polled; see fs.inotify.max_user_instances", logkey.Error, err)
+	}
+	defer w.close()
+	return run.Loop(ctx, nil, func(ctx context.Context) time.Time {
+		watched := w.cover(i.c.BinDir, i.c.ConfDir) // first, so that no change after the check is missed
+		i.check()
+		if !watched || i.Ready() != nil || i.conflict.writes > 0 {
+			return time.Now().Add(pollInterval)
 		}
-		if last.Changed(err) && err != nil && !errors.Is(err, errUnconfirmed) {
-			i.c.Log.Warn("cannot install the CNI plugin; new pods can start outside the mesh", logkey.Error, err)
+		changed := w.wait(ctx, run.NextTick(i.resync))
+		if changed {
+			return time.Now().Add(settleTime)
 		}
-		i.mu.Lock()
-		defer i.mu.Unlock()
-		i.state = err
-		return time.Now().Add(pollInterval)
+		return time.Now()
 	})
+}
+
+// check restores the files, and sets the result of Ready.
+func (i *Installer) check() {
+	err := i.sync()
+	if err == nil || errors.Is(err, errConflict) {
+		err = i.conflict.err()
+	}
+	if i.failure.Changed(err) && err != nil && !errors.Is(err, errUnconfirmed) {
+		i.c.Log.Warn("cannot install the CNI plugin; new pods can start outside the mesh", logkey.Error, err)
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.state = err
 }
 
 func (i *Installer) sync() error {

@@ -82,6 +82,7 @@ func newNode(t *testing.T, conf files) *Installer {
 	write(t, c.ConfDir, conf)
 	i, err := New(c)
 	must.NoError(t, err)
+	i.newWatcher = func() (*watcher, error) { return nil, errors.ErrUnsupported } // synctest cannot wait for inotify
 	return i
 }
 
