@@ -23,6 +23,8 @@ const (
 	shedInterval = 5 * time.Millisecond
 	// heapTimeout keeps an Envoy that is busy with its configuration from delaying the other checks.
 	heapTimeout = 250 * time.Millisecond
+	// unseenDivisor gives the part of the remaining memory by which the heap may have grown before Envoy is asked for it.
+	unseenDivisor = 4
 )
 
 // Config configures a Monitor. All fields are required.
@@ -42,6 +44,8 @@ type Monitor struct {
 	kernel, ratio, failed prometheus.Gauge
 
 	// Only Run uses the fields below.
+	node       node
+	allocated  int64 // the result of node.allocated before now.heap was read
 	now        gauges
 	cached     int64  // see Usage
 	lowest     gauges // the minimum of each gauge since measured was taken
@@ -60,6 +64,7 @@ func New(c Config) (*Monitor, error) {
 	}
 	m := &Monitor{
 		c:      c,
+		node:   newNode(),
 		kernel: gauge("aether_envoy_socket_memory_bytes", "Kernel memory of Envoy's TCP sockets."),
 		ratio:  gauge("aether_envoy_connection_memory_ratio", "Memory of Envoy's connections, as a fraction of the amount at which some are closed."),
 		failed: gauge("aether_envoy_shedding_failed", "1 while Envoy's sockets cannot be measured or closed, otherwise 0."),
@@ -69,6 +74,7 @@ func New(c Config) (*Monitor, error) {
 
 // Run enforces the limits until ctx is done.
 func (m *Monitor) Run(ctx context.Context) error {
+	defer m.node.close()
 	return run.Loop(ctx, nil, func(ctx context.Context) time.Time {
 		began := time.Now()
 		wait, err := m.check(ctx)
@@ -78,16 +84,27 @@ func (m *Monitor) Run(ctx context.Context) error {
 		if wait < 0 {
 			return time.Now().Add(shedInterval)
 		}
-		return time.Now().Add(max(min(wait, maxInterval)-time.Since(began), minInterval))
+		return time.Now().Add(max(min(wait-time.Since(began), run.UntilTick(maxInterval)), minInterval))
 	})
 }
 
 // check returns how long no limit can be exceeded.
 func (m *Monitor) check(ctx context.Context) (time.Duration, error) {
-	if err := m.read(ctx); err != nil {
+	if err := m.readKernel(); err != nil {
 		return maxInterval, err
 	}
-	if wait := m.c.Limits.SafeFor(m.bound()); wait >= 0 && time.Since(m.measuredAt) < m.c.Refresh {
+	fresh := time.Since(m.measuredAt) < m.c.Refresh
+	if m.c.Limits.Memory > 0 {
+		allocated := m.node.allocated()
+		if wait := m.safeWithoutHeap(allocated); wait >= minInterval && fresh {
+			return wait, nil
+		}
+		m.readHeap(ctx, allocated)
+		if err := m.readKernel(); err != nil { // Envoy may have been slow to answer
+			return maxInterval, err
+		}
+	}
+	if wait := m.c.Limits.SafeFor(m.bound()); wait >= 0 && fresh {
 		return wait, nil
 	}
 	usage, err := m.c.Relieve(ctx, Usage{Heap: m.now.heap, Cached: m.cached})
@@ -100,19 +117,41 @@ func (m *Monitor) check(ctx context.Context) (time.Duration, error) {
 	return m.c.Limits.SafeFor(usage), nil
 }
 
-// read updates the gauges. The heap keeps its last value while Envoy does not answer.
-func (m *Monitor) read(ctx context.Context) error {
-	if m.c.Limits.Memory > 0 {
-		ctx, cancel := context.WithTimeout(ctx, heapTimeout)
-		defer cancel()
-		if heap, resident, err := m.c.Heap(ctx); err == nil {
-			m.now.heap, m.cached = heap, max(0, resident-heap)
-		}
+// safeWithoutHeap returns how long no limit can be exceeded, even if Envoy has filled its free heap and got every page
+// that the node has allocated since the heap was read. It returns 0 if Envoy should be asked instead.
+func (m *Monitor) safeWithoutHeap(allocated int64) time.Duration {
+	if m.allocated == 0 || allocated < m.allocated {
+		return 0
 	}
-	if err := m.now.readKernel(); err != nil {
+	u := m.bound()
+	unseen := u.Cached + allocated - m.allocated
+	if unseen > (m.c.Limits.share(u)-u.Heaviest)/unseenDivisor {
+		return 0
+	}
+	u.Heap += unseen
+	u.Heaviest += unseen
+	return m.c.Limits.SafeFor(u)
+}
+
+// readHeap keeps the last values while Envoy does not answer.
+func (m *Monitor) readHeap(ctx context.Context, allocated int64) {
+	ctx, cancel := context.WithTimeout(ctx, heapTimeout)
+	defer cancel()
+	heap, resident, err := m.c.Heap(ctx)
+	if err != nil {
+		return
+	}
+	m.now.heap, m.cached, m.allocated = heap, max(0, resident-heap), allocated
+	m.lowest.heap = min(m.lowest.heap, heap)
+}
+
+func (m *Monitor) readKernel() error {
+	kernel, sockets, err := m.node.tcp()
+	if err != nil {
 		return err
 	}
-	m.lowest = gauges{min(m.lowest.heap, m.now.heap), min(m.lowest.kernel, m.now.kernel), min(m.lowest.sockets, m.now.sockets)}
+	m.now.kernel, m.now.sockets = kernel, sockets
+	m.lowest.kernel, m.lowest.sockets = min(m.lowest.kernel, kernel), min(m.lowest.sockets, sockets)
 	return nil
 }
 

@@ -3,7 +3,10 @@ package pressure
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -32,6 +35,63 @@ func TestSocketsAreListedOnlyAfterGrowth(t *testing.T) {
 	expect("after they turned out to be those of other processes", false)
 	m.now.kernel += 800 * mib
 	expect("after further growth", true)
+}
+
+func TestEnvoyIsAskedOnlyIfItsHeapMayHaveGrown(t *testing.T) {
+	const heap = 50 * mib
+	for name, tt := range map[string]struct {
+		allocated, cached, buffers, sockets int64
+		noCounter, silent, stale, asked     bool
+	}{
+		"idle node":              {},
+		"small allocations":      {allocated: 50 * mib, cached: 10 * mib},
+		"large allocations":      {allocated: 200 * mib, asked: true},
+		"large free heap":        {cached: 200 * mib, asked: true},
+		"full socket buffers":    {buffers: 900 * mib, asked: true},
+		"many sockets":           {sockets: 60_000, asked: true},
+		"kernel without counter": {noCounter: true, asked: true},
+		"Envoy did not answer":   {silent: true, asked: true},
+		"metrics are due":        {stale: true, asked: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			calls := 0
+			m := must.Get(New(Config{
+				Heap: func(context.Context) (int64, int64, error) {
+					calls++
+					if tt.silent {
+						return 0, 0, context.DeadlineExceeded
+					}
+					return heap, heap + tt.cached, nil
+				},
+				Relieve: func(_ context.Context, u Usage) (Usage, error) { return u, nil },
+				Limits:  defaults, Refresh: time.Hour, Registerer: prometheus.NewRegistry(),
+			}))(t)
+			defer m.node.close()
+			m.node.sockstat.path, m.node.vmstat.path = filepath.Join(t.TempDir(), "sockstat"), filepath.Join(t.TempDir(), "vmstat")
+			check := func(allocated, buffers, sockets int64) time.Duration {
+				page := int64(os.Getpagesize())
+				tcp := fmt.Appendf(nil, "\nTCP: inuse 0 orphan 0 tw 0 alloc %d mem %d\n", sockets, buffers/page)
+				must.NoError(t, os.WriteFile(m.node.sockstat.path, tcp, 0o600))
+				if !tt.noCounter {
+					zones := fmt.Appendf(nil, "pgalloc_dma 7\npgalloc_normal %d\npgalloc_movable 0\npgfree 9\n", allocated/page)
+					must.NoError(t, os.WriteFile(m.node.vmstat.path, zones, 0o600))
+				}
+				return must.Get(m.check(t.Context()))(t)
+			}
+			check(0, 0, 0)
+			if tt.stale {
+				m.c.Refresh = 0
+			}
+			wait := check(tt.allocated, tt.buffers, tt.sockets)
+			if asked := calls == 2; asked != tt.asked {
+				t.Fatalf("asked is %t", asked)
+			}
+			growth := tt.allocated + tt.cached
+			if worst := defaults.SafeFor(Usage{Heap: heap + growth, Heaviest: growth}); !tt.asked && wait > worst {
+				t.Errorf("the next check is in %v, but the limit could be exceeded in %v", wait, worst)
+			}
+		})
+	}
 }
 
 func TestAFailureIsReportedUntilAMeasurementSucceeds(t *testing.T) {
