@@ -27,6 +27,9 @@ const (
 	probeKiB     = 4
 	probeTimeout = 10 * time.Second
 
+	// slowThread is the delay that Envoy counts as a watchdog miss. Each thread wakes up twice in that time.
+	slowThread = time.Second
+
 	stuckWorker = time.Minute
 	// The main thread loads configuration, which can take minutes under a low CPU limit. Workers keep
 	// serving meanwhile.
@@ -36,8 +39,8 @@ const (
 // watchdogs abort Envoy if a single thread is stuck. Probes miss that, because any worker can answer.
 func watchdogs() *bootstrapv3.Watchdogs {
 	return &bootstrapv3.Watchdogs{
-		MainThreadWatchdog: &bootstrapv3.Watchdog{KillTimeout: durationpb.New(stuckMainThread)},
-		WorkerWatchdog:     &bootstrapv3.Watchdog{KillTimeout: durationpb.New(stuckWorker)},
+		MainThreadWatchdog: &bootstrapv3.Watchdog{MissTimeout: durationpb.New(slowThread), KillTimeout: durationpb.New(stuckMainThread)},
+		WorkerWatchdog:     &bootstrapv3.Watchdog{MissTimeout: durationpb.New(slowThread), KillTimeout: durationpb.New(stuckWorker)},
 	}
 }
 

@@ -31,8 +31,9 @@ const (
 	connectionBytes = 20 << 10
 	// reservedBytes is the memory outside the heap that does not grow with load.
 	reservedBytes = 24 << 20
-	// heapRefresh is short, because uploads can fill buffers at the speed of the network.
-	heapRefresh = 25 * time.Millisecond
+	// heapRefresh is short, because uploads can fill buffers at the speed of the network. It is a multiple of the
+	// common kernel tick of 4 ms. Envoy's timers read a clock of that resolution, and at 25 ms wake up three times as often.
+	heapRefresh = 24 * time.Millisecond
 	// smallestStreamLog2 is the first of Envoy's eight size classes of HTTP/2 streams. The last then includes every
 	// stalled stream, so that those are reset before other requests are refused.
 	smallestStreamLog2 = 11
