@@ -6,8 +6,6 @@
 package lostpeer
 
 import (
-	"net/netip"
-	"slices"
 	"time"
 
 	"aether.io/aether/internal/mesh/netns"
@@ -21,12 +19,14 @@ const Silence = time.Minute
 // Silence alone does not, because the probes of a receiver that is not reading are up to 2 minutes apart.
 const minUnanswered = 3
 
-// Close aborts Envoy's connections whose peer has been silent for the given time despite retransmissions,
-// and returns their number. It searches the IP families of the pod's addresses.
-func Close(pod netns.Namespace, ips []netip.Addr, silence time.Duration) (closed int, err error) {
-	sockets, err := sockdiag.List(pod, ips)
-	if err != nil {
-		return 0, err
+// Close aborts those of a pod's sockets whose peer has been silent for the given time despite retransmissions,
+// and returns their number.
+func Close(pod netns.Namespace, sockets []sockdiag.Socket, silence time.Duration) (closed int, err error) {
+	var lost []sockdiag.Socket
+	for i := range sockets {
+		if sockets[i].Unanswered >= minUnanswered && sockets[i].Silence >= silence {
+			lost = append(lost, sockets[i])
+		}
 	}
-	return sockdiag.Close(pod, slices.DeleteFunc(sockets, func(s sockdiag.Socket) bool { return s.Unanswered < minUnanswered || s.Silence < silence }))
+	return sockdiag.Close(pod, lost)
 }

@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/lostpeer"
 	"aether.io/aether/internal/mesh/plan"
+	"aether.io/aether/internal/mesh/sockdiag"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
@@ -107,7 +108,8 @@ func TestOnlyStreamsToALostPeerAreClosed(t *testing.T) {
 		return client, accept(t, l)
 	}
 	closeLost := func(p *pod, silence time.Duration) int {
-		n, err := lostpeer.Close(p.Namespace, []netip.Addr{p.IP}, silence)
+		sockets := must.Get(sockdiag.List(p.Namespace, []netip.Addr{p.IP}))(t)
+		n, err := lostpeer.Close(p.Namespace, sockets, silence)
 		must.NoError(r.t, err)
 		return n
 	}

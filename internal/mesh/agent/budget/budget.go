@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 
 	"aether.io/aether/internal/mesh/agent/warning"
 	"aether.io/aether/internal/mesh/netns"
@@ -24,7 +25,7 @@ import (
 	"aether.io/aether/internal/proxy/pressure"
 )
 
-// refresh is the longest time between two listings of all sockets.
+// refresh is the longest time between two listings of all sockets. It also bounds the delay of closeLost.
 const refresh = 30 * time.Second
 
 // Pod is a pod in which Envoy listens.
@@ -54,6 +55,8 @@ type Enforcer struct {
 	monitor *pressure.Monitor
 	envoy   envoyadmin.SocketClient
 	uploads uploads // only Run uses it
+
+	lostWarning rate.Sometimes
 }
 
 // New returns an Enforcer. Call Run to start it.
@@ -64,7 +67,7 @@ func New(c Config) (*Enforcer, error) {
 	// Prometheus sees no increase in the first sample of a series.
 	closed.WithLabelValues(mesh.ReasonMemoryExceeded)
 	closed.WithLabelValues(mesh.ReasonConnectionsExceeded)
-	e := &Enforcer{c: c, closed: closed, envoy: envoyadmin.NewSocketClient(c.Socket)}
+	e := &Enforcer{c: c, closed: closed, envoy: envoyadmin.NewSocketClient(c.Socket), lostWarning: rate.Sometimes{Interval: time.Hour}}
 	var err error
 	e.monitor, err = pressure.New(pressure.Config{
 		Limits: c.Limits, Heap: c.Heap, Relieve: e.relieve, Refresh: refresh, Log: c.Log, Registerer: c.Registerer,
@@ -90,7 +93,7 @@ func (e *Enforcer) relieve(ctx context.Context, u pressure.Usage) (pressure.Usag
 	return u, errors.Join(listErr, shedErr)
 }
 
-// list omits the connections that another agent's Envoy has accepted.
+// list omits the connections that another agent's Envoy has accepted. It also closes those to lost peers.
 func (e *Enforcer) list() (sockets []socket, err error) {
 	pods := e.c.Pods()
 	for i := range pods {
@@ -99,6 +102,7 @@ func (e *Enforcer) list() (sockets []socket, err error) {
 		if listErr != nil && !errors.Is(listErr, netns.ErrGone) {
 			err = listErr
 		}
+		e.closeLost(pod, found)
 		own := append(pod.Slot.Ports(), pod.EgressPorts...)
 		for _, s := range found {
 			if s.Listener == 0 || slices.Contains(own, s.Listener) {

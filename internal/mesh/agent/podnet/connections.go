@@ -4,22 +4,10 @@ import (
 	"errors"
 	"slices"
 
-	"aether.io/aether/internal/mesh/lostpeer"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sockdiag"
 	"aether.io/aether/internal/process/logkey"
 )
-
-// closeLostConnections only logs a failure, because the pod works on a kernel without socket diagnostics.
-func (w *Worker) closeLostConnections() {
-	closed, err := lostpeer.Close(w.c.Sandbox.NetNS, w.c.Sandbox.IPs, lostpeer.Silence)
-	if closed > 0 {
-		w.c.Log.Info("closed connections whose peer stopped answering", logkey.Count, closed)
-	}
-	if w.lostErr.Changed(err) && err != nil && !errors.Is(err, netns.ErrGone) {
-		w.c.Log.Warn("cannot close connections to lost peers; the kernel closes them after about 15 minutes", logkey.Error, err)
-	}
-}
 
 // CloseConnections aborts Envoy's connections in a sandbox whose containers have stopped. Those that Envoy has
 // closed may still deliver their last data, and stay.

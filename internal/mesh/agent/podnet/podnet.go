@@ -104,7 +104,6 @@ type Worker struct {
 	resyncAt time.Time
 	stack    stackCheck
 	polls    backoff.Backoff
-	lostErr  run.LastError
 	tableErr run.LastError
 }
 
@@ -219,9 +218,6 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	status.Gone, status.Error = errors.Is(err, netns.ErrGone), ""
 	if err == nil && full {
 		w.resyncAt = run.NextTick(resyncStep).Add(backoff.Jitter(resync, 0.1).Round(resyncStep) - resyncStep)
-		if old.Rules != nil { // skipped while the pod starts
-			w.closeLostConnections()
-		}
 	}
 	if err != nil && !status.Gone {
 		if status.Error = err.Error(); status.Error != old.Error {
