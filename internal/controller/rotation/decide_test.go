@@ -64,6 +64,8 @@ func TestDecide(t *testing.T) {
 	}
 	offline := func(s *scenario) { s.Pods = append(s.Pods, fleet.Pod{Name: "ns/offline", UID: "2"}) }
 	oldRoots := func(s *scenario) { s.Clients[0].Status.PushedRoots, s.Clients[0].Status.MountedRoots = nil, nil }
+	oldMount := func(s *scenario) { s.Clients[0].Status.MountedRoots = nil }
+	draining := func(s *scenario) { s.Pods[0].Terminating = true }
 	oldWorkload := func(s *scenario) { s.Clients[0].Status.WorkloadIssuers = []string{"new-key", "old-key"} }
 	disconnect := func(s *scenario) { s.Clients[0].Connected = false }
 	unreachable := func(s *scenario) { s.Replicas[1] = fleet.Replica{Name: "b"} }
@@ -90,6 +92,9 @@ func TestDecide(t *testing.T) {
 		"replica without the root":        {ca.StepPrepare, []change{func(s *scenario) { s.Replicas[1].Trust.Roots = nil }}, "hold b"},
 		"everything is listed":            {ca.StepPrepare, []change{offline, oldRoots, unreachable}, "hold b ns/agent ns/offline"},
 		"client without a pod":            {ca.StepPrepare, []change{oldRoots, func(s *scenario) { s.Pods = nil }}, "hold agent"},
+		"draining with an old mount":      {ca.StepSign, []change{draining, oldMount}, "advance"},
+		"draining without the root":       {ca.StepSign, []change{draining, oldRoots}, "hold ns/agent"},
+		"draining with old SVIDs":         {ca.StepSwitch, []change{draining, oldWorkload}, "hold ns/agent"},
 		"deleted pod":                     {ca.StepPrepare, []change{oldRoots, disconnect, func(s *scenario) { s.Pods = nil }}, "advance"},
 		"disconnected after reporting":    {ca.StepPrepare, []change{disconnect}, "advance"},
 		"before the deadline":             {ca.StepPrepare, []change{offline, after(time.Hour - 1)}, "hold ns/offline"},

@@ -98,6 +98,9 @@ func clientWaits(r ca.Rotation, f Fleet) []Wait {
 	}
 	var out []Wait
 	add := func(pod fleet.Pod, c fleet.Proxy) {
+		if pod.Terminating { // the kubelet neither refreshes its volumes nor restarts its containers
+			c.Status.MountedRoots = c.Status.PushedRoots
+		}
 		reason, p := clientLag(r, c.Status)
 		if reason == "" {
 			return
