@@ -327,8 +327,11 @@ type ReportWorkloadRequest struct {
 	// The caller reports that its own pod is terminating, and asks whether an agent will replace it. The
 	// other fields are empty, so a controller that does not know this field returns INVALID_ARGUMENT.
 	AgentTerminating bool `protobuf:"varint,5,opt,name=agent_terminating,json=agentTerminating,proto3" json:"agent_terminating,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The caller asks whether its own pod may continue to drain. The other fields are empty, so a controller
+	// that does not know this field returns INVALID_ARGUMENT.
+	AgentDraining bool `protobuf:"varint,6,opt,name=agent_draining,json=agentDraining,proto3" json:"agent_draining,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportWorkloadRequest) Reset() {
@@ -396,11 +399,20 @@ func (x *ReportWorkloadRequest) GetAgentTerminating() bool {
 	return false
 }
 
+func (x *ReportWorkloadRequest) GetAgentDraining() bool {
+	if x != nil {
+		return x.AgentDraining
+	}
+	return false
+}
+
 type ReportWorkloadResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Why no agent will replace the caller on its node. Empty if one will or may. Set only in answer to
 	// agent_terminating.
-	NoSuccessor   string `protobuf:"bytes,1,opt,name=no_successor,json=noSuccessor,proto3" json:"no_successor,omitempty"`
+	NoSuccessor string `protobuf:"bytes,1,opt,name=no_successor,json=noSuccessor,proto3" json:"no_successor,omitempty"`
+	// The caller's pod is gone, or its grace period is over. Set only in answer to agent_draining.
+	DrainEnded    bool `protobuf:"varint,2,opt,name=drain_ended,json=drainEnded,proto3" json:"drain_ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -440,6 +452,13 @@ func (x *ReportWorkloadResponse) GetNoSuccessor() string {
 		return x.NoSuccessor
 	}
 	return ""
+}
+
+func (x *ReportWorkloadResponse) GetDrainEnded() bool {
+	if x != nil {
+		return x.DrainEnded
+	}
+	return false
 }
 
 type WarnWorkloadRequest struct {
@@ -3018,15 +3037,18 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\x03pod\x18\x01 \x01(\v2\x1d.coxswain.discovery.v1.PodRefR\x03pod\x12\x17\n" +
 	"\acsr_der\x18\x02 \x01(\fR\x06csrDer\"=\n" +
 	"\x15IssueWorkloadResponse\x12$\n" +
-	"\x0esvid_chain_der\x18\x01 \x03(\fR\fsvidChainDer\"\xbf\x01\n" +
+	"\x0esvid_chain_der\x18\x01 \x03(\fR\fsvidChainDer\"\xe6\x01\n" +
 	"\x15ReportWorkloadRequest\x12/\n" +
 	"\x03pod\x18\x01 \x01(\v2\x1d.coxswain.discovery.v1.PodRefR\x03pod\x12\x16\n" +
 	"\x06meshed\x18\x02 \x01(\bR\x06meshed\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12+\n" +
-	"\x11agent_terminating\x18\x05 \x01(\bR\x10agentTerminating\";\n" +
+	"\x11agent_terminating\x18\x05 \x01(\bR\x10agentTerminating\x12%\n" +
+	"\x0eagent_draining\x18\x06 \x01(\bR\ragentDraining\"\\\n" +
 	"\x16ReportWorkloadResponse\x12!\n" +
-	"\fno_successor\x18\x01 \x01(\tR\vnoSuccessor\"x\n" +
+	"\fno_successor\x18\x01 \x01(\tR\vnoSuccessor\x12\x1f\n" +
+	"\vdrain_ended\x18\x02 \x01(\bR\n" +
+	"drainEnded\"x\n" +
 	"\x13WarnWorkloadRequest\x12/\n" +
 	"\x03pod\x18\x01 \x01(\v2\x1d.coxswain.discovery.v1.PodRefR\x03pod\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +

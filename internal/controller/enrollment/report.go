@@ -38,8 +38,8 @@ func conditionOf(pod *corev1.Pod) Condition {
 
 // Report handles the ReportWorkload RPC.
 func (s *Service) Report(ctx context.Context, caller fleet.Peer, req *discoveryv1.ReportWorkloadRequest) (*discoveryv1.ReportWorkloadResponse, error) {
-	if req.GetAgentTerminating() {
-		return s.reportTermination(ctx, caller)
+	if req.GetAgentTerminating() || req.GetAgentDraining() {
+		return s.reportTermination(ctx, caller, req.GetAgentDraining())
 	}
 	err := s.handle(ctx, "ReportWorkload", caller, req.GetPod(), func(pod *corev1.Pod) error {
 		want, err := s.admit(pod, req)

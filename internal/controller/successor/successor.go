@@ -1,5 +1,6 @@
 // Package successor predicts whether the DaemonSet of a terminating mesh agent will start another agent on
 // its node. An agent without a successor removes the mesh from the node, so every doubt counts as a successor.
+// The package also reports whether the agent may continue to drain.
 package successor
 
 import (
@@ -7,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-logr/logr"
 	appsv1 "k8s.io/api/apps/v1"
@@ -19,6 +21,7 @@ import (
 	scheduling "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
+	"aether.io/aether/internal/kube/agentpod"
 	"aether.io/aether/internal/model/fleet"
 )
 
@@ -62,7 +65,7 @@ func (c *Checker) NoSuccessor(ctx context.Context, agent fleet.Peer) (string, er
 	if string(pod.UID) != agent.PodUID || pod.DeletionTimestamp == nil || owner == nil || owner.Kind != "DaemonSet" {
 		return "", nil
 	}
-	set, err := c.daemonSets.Get(ctx, owner.Name, metav1.GetOptions{}) // by name, because it may have been recreated
+	set, err := c.daemonSets.Get(ctx, owner.Name, metav1.GetOptions{}) // by name, because it may be recreated or the pod detached
 	switch {
 	case apierrors.IsNotFound(err), err == nil && set.DeletionTimestamp != nil:
 		return "DaemonSet " + owner.Name + " was deleted", nil
@@ -74,6 +77,18 @@ func (c *Checker) NoSuccessor(ctx context.Context, agent fleet.Peer) (string, er
 		return "", fmt.Errorf("get the agent's node: %w", err)
 	}
 	return mismatch(set, node, pod)
+}
+
+// DrainEnded reports whether the agent's pod is gone, or its grace period is over.
+func (c *Checker) DrainEnded(ctx context.Context, agent fleet.Peer) (bool, error) {
+	pod, err := c.pods.Get(ctx, agent.ID, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		return true, nil
+	case err != nil:
+		return false, fmt.Errorf("get the agent's pod: %w", err)
+	}
+	return agentpod.DrainEnded(pod, time.Now()), nil
 }
 
 // mismatch returns why a DaemonSet no longer runs on the node of its pod, or "".

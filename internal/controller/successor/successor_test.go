@@ -100,3 +100,26 @@ func TestNoSuccessor(t *testing.T) {
 		})
 	}
 }
+
+func TestDrainEnded(t *testing.T) {
+	for name, c := range map[string]struct {
+		deletion     *metav1.Time
+		failure      int
+		ended, fails bool
+	}{
+		"the node shuts down":           {},
+		"the grace period continues":    {deletion: new(metav1.NewTime(time.Now().Add(time.Hour)))},
+		"the grace period is shortened": {deletion: new(metav1.Now()), ended: true},
+		"the pod is deleted by force":   {failure: http.StatusNotFound, ended: true},
+		"the pod is unreadable":         {failure: http.StatusForbidden, fails: true},
+	} {
+		a := &api{failures: map[string]int{podPath: c.failure}}
+		a.pod.DeletionTimestamp = c.deletion
+		server := httptest.NewServer(a)
+		t.Cleanup(server.Close)
+		ended, err := must.Get(successor.New(&rest.Config{Host: server.URL}, "system"))(t).DrainEnded(t.Context(), fleet.Peer{ID: "agent-1"})
+		if ended != c.ended || (err != nil) != c.fails {
+			t.Errorf("%s: got %t, %v", name, ended, err)
+		}
+	}
+}

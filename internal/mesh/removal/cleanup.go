@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/util/retry"
 
+	"aether.io/aether/internal/kube/agentpod"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -170,7 +171,7 @@ func progressOf(d *appsv1.DaemonSet, pods []corev1.Pod, classes map[string]nodeC
 	}
 	seen := map[string]bool{}
 	for _, p := range pods {
-		node := nodeOf(p)
+		node := agentpod.NodeOf(&p)
 		// A pod of an earlier run proves nothing. On an unreachable node, it also blocks its successor.
 		if current := metav1.IsControlledBy(&p, d) && p.DeletionTimestamp == nil; seen[node] || !current && classes[node] != unreachable {
 			continue

@@ -111,18 +111,3 @@ func (r *Removal) nodeClasses(ctx context.Context, agents placement) (map[string
 	}
 	return out, nil
 }
-
-// nodeOf returns the node of a DaemonSet's pod. Until the pod is scheduled, only its affinity names it.
-func nodeOf(p corev1.Pod) string {
-	if p.Spec.NodeName != "" {
-		return p.Spec.NodeName
-	}
-	for _, term := range requiredTerms(p.Spec) {
-		for _, f := range term.MatchFields {
-			if f.Key == metav1.ObjectNameField && len(f.Values) == 1 {
-				return f.Values[0]
-			}
-		}
-	}
-	return ""
-}

@@ -173,7 +173,7 @@ func (c *cluster) Issue(ctx context.Context, _ fleet.Peer, req *discoveryv1.Issu
 
 // Report implements server.Workloads.
 func (c *cluster) Report(_ context.Context, _ fleet.Peer, req *discoveryv1.ReportWorkloadRequest) (*discoveryv1.ReportWorkloadResponse, error) {
-	if req.GetAgentTerminating() {
+	if req.GetAgentTerminating() || req.GetAgentDraining() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		return &discoveryv1.ReportWorkloadResponse{NoSuccessor: c.noSuccessor}, nil

@@ -62,16 +62,17 @@ type state struct {
 	aloneSince    time.Time // since when no agent runs that is not stopping; zero if one does
 	replacedSince time.Time // since when another agent is Serving; zero if none is
 	retirement    retirement
+	limit         limit
 }
 
 func (s *state) isOwner() bool { return !s.ownedSince.IsZero() }
 
 func (s *state) anyPeer(test func(status) bool) bool { return slices.ContainsFunc(s.peers, test) }
 
-// isSettled reports whether the agent serves the node alone and is not stopping. No decision depends on the
-// node's pods then.
+// isSettled reports whether the agent serves the node, and is the only one that is not stopping. No decision
+// depends on the node's pods then.
 func (s *state) isSettled(peers []status) bool {
-	return s.self.Serving && !s.self.Stopping && len(peers) == 0
+	return s.self.Serving && !s.self.Stopping && !slices.ContainsFunc(peers, func(p status) bool { return !p.Stopping })
 }
 
 // observe records new inputs, and derives the status to publish.
@@ -124,8 +125,9 @@ func (s *state) released(now time.Time) {
 
 // unready returns why a successor must not be Ready yet, or nil. Kubernetes deletes the old pod once the
 // new pod is Ready, and also when the old pod is not. The old agent therefore stays Ready after a handover.
+// A Ready pod also completes the rollout, so it waits for a stopping agent that still serves the node.
 func (s *state) unready() error {
-	i := slices.IndexFunc(s.peers, func(p status) bool { return p.Sequence < s.self.Sequence && !p.Stopping })
+	i := slices.IndexFunc(s.peers, func(p status) bool { return p.Sequence < s.self.Sequence && (!p.Stopping || p.Serving) })
 	cause := errors.Join(s.facts.Down, s.facts.Unserved)
 	switch {
 	case s.legacy && cause != nil:
@@ -144,6 +146,12 @@ func (s *state) drained(t Timing, idle bool, now time.Time) string {
 	switch {
 	case now.Sub(s.stoppingSince) >= t.Drain:
 		return "the drain time has passed"
+	case s.limit == drainEnded:
+		return "the pod's grace period was shortened"
+	case s.limit == oldController && !s.replacedSince.IsZero() && now.Sub(s.stoppingSince) >= shortDrain:
+		return "the controller's version does not support long drains"
+	case s.retirement.reason != "" && alone && now.Sub(s.aloneSince) >= shortDrain:
+		return "the time for the pods to leave the mesh has passed"
 	case s.retirement.reason != "" && !s.facts.Occupied:
 		return "all pods have left the mesh"
 	case s.retirement.holds(t, now):

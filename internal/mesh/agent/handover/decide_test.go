@@ -23,6 +23,7 @@ func newState(owner, stopping bool, f Facts, peers ...status) *state {
 
 func TestOwnershipAndReadiness(t *testing.T) {
 	older, newer := status{Sequence: 1, Prepared: true}, status{Sequence: 3, Prepared: true}
+	deleted := status{Sequence: 1, Prepared: true, Serving: true, Stopping: true}
 	for name, test := range map[string]struct {
 		*state
 		wants, ready bool
@@ -36,6 +37,7 @@ func TestOwnershipAndReadiness(t *testing.T) {
 		"a successor whose rollout is undone":   {newState(true, true, Facts{}, older), false, true},
 		"an owner with a starting successor":    {newState(true, false, Facts{}, status{Sequence: 3}), true, true},
 		"an owner with a prepared successor":    {newState(true, false, Facts{}, newer), false, true},
+		"a successor of a deleted owner":        {newState(false, false, Facts{Unserved: errTest}, deleted), false, false},
 		"a replaced agent":                      {newState(false, false, Facts{}, newer), false, true},
 		"a draining agent whose successor died": {newState(false, true, Facts{}, status{Sequence: 3}), true, true},
 	} {

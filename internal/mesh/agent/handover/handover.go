@@ -33,6 +33,9 @@ const (
 	countInterval = time.Second
 	// claimAttempts outlasts another agent's check of a slot, which locks it briefly.
 	claimAttempts = 5
+	// slotTimeout is how long a new agent waits for the controller to end the node's oldest drain. It is shorter than
+	// the pod's startup probe.
+	slotTimeout = 50 * time.Second
 )
 
 // Timing bounds the termination of an agent's pod. A zero value means no wait.
@@ -41,7 +44,7 @@ type Timing struct {
 	Successor time.Duration // the wait for another agent to start
 }
 
-// Config configures a Coordinator. All fields but Timing, NoSuccessor and Retire are required.
+// Config configures a Coordinator. All fields but Timing, DrainEnded, NoSuccessor and Retire are required.
 type Config struct {
 	Pod       string // the agent's pod
 	Socket    string // the CNI socket
@@ -56,6 +59,8 @@ type Config struct {
 	Down func() error
 	// Own runs the components that only the owner may run. They must have stopped when it returns.
 	Own func(ctx context.Context) error
+	// DrainEnded asks the controller whether the drain must end now. An older controller causes errors.ErrUnsupported.
+	DrainEnded func(ctx context.Context) (bool, error)
 	// NoSuccessor asks the controller why no agent will replace this one. It returns "" if one will or may.
 	NoSuccessor func(ctx context.Context) (string, error)
 	// Retire makes all pods leave the mesh, or rejoin if reason is empty. NoSuccessor requires it.
@@ -89,6 +94,8 @@ type Coordinator struct {
 	answer    chan answer // nil unless a call to NoSuccessor is in progress
 	failure   run.LastError
 
+	limitCheck limitCheck // only Run uses it
+
 	mu      sync.Mutex // guards current
 	current State
 }
@@ -106,6 +113,12 @@ func Open(ctx context.Context, c Config) (*Coordinator, error) {
 	b := boardOf(c.Socket)
 	a, lock, err := b.claim(c.Socket, c.StateFile)
 	for n := 1; n < claimAttempts && errors.Is(err, filelock.ErrLocked) && run.Sleep(ctx, pollInterval) == nil; n++ {
+		a, lock, err = b.claim(c.Socket, c.StateFile)
+	}
+	if errors.Is(err, errNoSlot) {
+		c.Log.Info("waiting for a draining agent to release its ports")
+	}
+	for end := time.Now().Add(slotTimeout); errors.Is(err, errNoSlot) && time.Now().Before(end) && run.Sleep(ctx, time.Second) == nil; {
 		a, lock, err = b.claim(c.Socket, c.StateFile)
 	}
 	if err != nil {
@@ -196,6 +209,7 @@ func (h *Coordinator) step(ctx context.Context) error {
 		s.released(now)
 	}
 	h.retire(ctx, now)
+	h.checkLimit(ctx, now)
 	err = errors.Join(err, h.publish(), h.drain(ctx, now))
 	if h.failure.Changed(err) && err != nil && ctx.Err() == nil {
 		h.c.Log.Error("cannot coordinate with the node's other agents; retrying", logkey.Error, err)

@@ -44,6 +44,10 @@ func TestASettledOwnerVisitsNoPods(t *testing.T) {
 	step("alone, after Envoy's restart", false, true)
 	successor := n.open(t, "b", 1)
 	step("with a successor", true, true)
+	if err := h.board.write(1, status{Stopping: true}); err != nil {
+		t.Fatal(err)
+	}
+	step("with a draining agent", false, true)
 	_ = successor.Close()
 	step("alone again", false, true)
 	h.Begin()

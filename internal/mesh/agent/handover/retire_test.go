@@ -28,13 +28,13 @@ func TestRetirement(t *testing.T) {
 		"it is recreated while pods leave":   {first: gone, later: expected, change: 28 * time.Second, left: time.Hour, exit: 30 * time.Second},
 		"the controller stops too":           {first: gone, later: failed, change: 12 * time.Second, exit: 40 * time.Second},
 		"it stops after its confirmation":    {first: gone, later: failed, change: 28 * time.Second, left: time.Hour, exit: 2 * time.Minute, retires: true},
-		"an agent starts despite the answer": {later: gone, successor: 30 * time.Second, left: time.Hour, exit: 2 * time.Minute},
+		"an agent starts despite the answer": {later: gone, successor: 30 * time.Second, left: time.Hour, exit: 3 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := testNode(t.TempDir())
 				h, start, reason := n.open(t, "a", 0), time.Now(), ""
-				h.c.Envoy, h.c.Log, h.c.Timing = quietEnvoy{}, slog.New(slog.DiscardHandler), Timing{Drain: 2 * time.Minute}
+				h.c.Envoy, h.c.Log, h.c.Timing = quietEnvoy{}, slog.New(slog.DiscardHandler), Timing{Drain: 3 * time.Minute}
 				h.c.Facts = func(bool) Facts { return Facts{Enrolled: reason == "", Occupied: time.Since(start) < c.left} }
 				h.c.Own = func(ctx context.Context) error { <-ctx.Done(); return nil }
 				h.c.Retire = func(r string) { reason = r }

@@ -16,6 +16,8 @@ import (
 	"aether.io/aether/internal/process/filelock"
 )
 
+var errNoSlot = fmt.Errorf(`%d agents already run on this node; wait until one has drained, or run "aetherctl mesh end-drain"`, mesh.Slots)
+
 // board is the directory that the agents of a node share, which is that of the CNI socket. Each slot has a
 // lock, which its agent holds while it runs, and a status file, which remains afterwards.
 type board struct{ dir string }
@@ -136,8 +138,7 @@ func (b board) claim(socket, stateFile string) (assignment, *os.File, error) {
 		}
 		return a, lock, nil
 	}
-	return assignment{}, nil, fmt.Errorf("%d agents already run on this node; wait until one has drained, or end its drain with kubectl delete pod --now: %w",
-		mesh.Slots, filelock.ErrLocked)
+	return assignment{}, nil, errNoSlot
 }
 
 // Remove deletes the files that the agents of a node left next to the CNI socket. It fails if an agent runs.

@@ -3,10 +3,14 @@
 package handover
 
 import (
+	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"aether.io/aether/internal/mesh/cni"
 	"aether.io/aether/internal/model/mesh"
@@ -18,7 +22,7 @@ type testNode string
 func (n testNode) socket() string { return filepath.Join(string(n), "run", "cni.sock") }
 
 func (n testNode) config(pod string) Config {
-	return Config{Pod: pod, Socket: n.socket(), StateFile: filepath.Join(string(n), pod, "slot.json")}
+	return Config{Pod: pod, Socket: n.socket(), StateFile: filepath.Join(string(n), pod, "slot.json"), Log: slog.New(slog.DiscardHandler)}
 }
 
 func (n testNode) open(t *testing.T, pod string, want mesh.Slot) *Coordinator {
@@ -76,4 +80,18 @@ func TestAnAgentWithoutHandoverDoesNotBlockTheRollout(t *testing.T) {
 	if h.state.observe(Facts{}, nil, start); h.state.unready() != nil {
 		t.Errorf("the prepared agent is not ready: %v", h.state.unready())
 	}
+}
+
+func TestAFourthAgentWaitsForASlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := testNode(t.TempDir())
+		oldest := n.open(t, "a", 0)
+		n.open(t, "b", 1)
+		n.open(t, "c", 2)
+		if _, err := Open(t.Context(), n.config("d")); !errors.Is(err, errNoSlot) {
+			t.Errorf("got %v while no drain ends", err)
+		}
+		time.AfterFunc(slotTimeout/2, func() { _ = oldest.Close() })
+		n.open(t, "d", 0)
+	})
 }

@@ -87,6 +87,20 @@ func (c *Client) ReportTermination(ctx context.Context) (noSuccessor string, err
 	return noSuccessor, err
 }
 
+// DrainEnded reports whether the agent must stop draining. It returns errors.ErrUnsupported if the controller
+// has version 0.3.0 or earlier.
+func (c *Client) DrainEnded(ctx context.Context) (ended bool, err error) {
+	err = c.call(ctx, func(ctx context.Context, server discoveryv1.DiscoveryClient) error {
+		resp, err := server.ReportWorkload(ctx, &discoveryv1.ReportWorkloadRequest{AgentDraining: true})
+		ended = resp.GetDrainEnded()
+		return err
+	})
+	if status.Code(err) == codes.InvalidArgument {
+		return false, errors.ErrUnsupported
+	}
+	return ended, err
+}
+
 // WarnWorkload records a Warning Event about a pod.
 func (c *Client) WarnWorkload(ctx context.Context, req *discoveryv1.WarnWorkloadRequest) error {
 	return c.call(ctx, func(ctx context.Context, server discoveryv1.DiscoveryClient) error {
