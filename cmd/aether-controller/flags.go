@@ -77,6 +77,8 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringSliceVar(&f.common.MeshExcludedRuntimeClasses, "mesh-excluded-runtime-classes", nil, "cluster: comma-separated names of the RuntimeClasses whose pods stay outside the mesh, such as those of gVisor and Kata Containers")
 	s.StringVar(&f.cluster.AgentSelector, "agent-selector", "app.kubernetes.io/component=agent", "cluster: labels of the mesh agent pods")
 	s.StringVar(&f.cluster.RegistrarSelector, "registrar-selector", "app.kubernetes.io/component=registrar", "cluster: labels of the mesh registrar pods")
+	s.BoolVar(&f.cluster.DetachAgents, "detach-draining-agents", false,
+		"cluster: let rollouts finish while old mesh agents drain; needs patch and delete on the pods of the release namespace")
 	s.StringVar(&f.cluster.StartupTaint, "startup-taint", "", "cluster: key of a taint to remove from each node once its mesh agent is Ready; if empty, the controller needs no permission on nodes")
 	s.StringVar(&f.proxyTemplate, "proxy-template", "", "cluster: file with the shared proxies' pod template, used as the base for dedicated proxies; if empty, dedicated Gateways are disabled")
 	s.StringVar(&f.meshMemory, "mesh-memory", resource.NewQuantity(meshquota.Default, resource.BinarySI).String(), "per-namespace quota for the estimated memory that Services and their routes use on each node of the mesh, as a Kubernetes quantity; 0 means unlimited")
@@ -129,6 +131,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	for _, name := range []string{
 		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "dedicated-gateways", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
 		"discovery-port", "discovery-bootstrap-port", "inspect-port", "metrics-bind-address", "health-probe-bind-address", "leader-elect",
+		"detach-draining-agents",
 		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "mesh-http", "mesh-default-access", "mesh-excluded-runtime-classes", "agent-selector", "registrar-selector", "startup-taint", "metrics-enabled",
 		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket", "spire-trust-domain",
 	} {
@@ -207,6 +210,7 @@ func (f *flags) check() error {
 	_, err = labels.ConvertSelectorToLabelsMap(f.cluster.RegistrarSelector)
 	rejectIf(err != nil, "--registrar-selector: %w", err)
 	rejectIf(f.cluster.Mesh && f.cluster.RegistrarSelector == "", "--mesh-enabled needs --registrar-selector")
+	rejectIf(f.cluster.DetachAgents && !f.cluster.Mesh, "--detach-draining-agents needs --mesh-enabled")
 	if key := f.cluster.StartupTaint; key != "" {
 		rejectIf(!f.cluster.Mesh, "--startup-taint needs --mesh-enabled")
 		rejectIf(len(content.IsLabelKey(key)) > 0, "--startup-taint %q is not a valid taint key, such as aether.io/agent-not-ready", key)

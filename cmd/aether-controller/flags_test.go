@@ -90,6 +90,7 @@ func TestInvalidNamesAreRejected(t *testing.T) {
 		"--gateway-class=A b":                           `--gateway-class "A b" is not a valid object name`,
 		"--startup-taint=a:NoSchedule":                  `--startup-taint "a:NoSchedule" is not a valid taint key`,
 		"--mesh-http=ondemand":                          `--mesh-http "ondemand" is neither declared nor on-demand`,
+		"--detach-draining-agents":                      "--detach-draining-agents needs --mesh-enabled",
 		"--startup-taint=a":                             "--startup-taint needs --mesh-enabled",
 		"--gateway-class=":                              `--gateway-class "" is not a valid object name`,
 		"--watch-namespaces=Shop":                       `--watch-namespaces: "Shop" is not a valid namespace name`,

@@ -8,6 +8,7 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
+	"aether.io/aether/internal/controller/agentdrain"
 	"aether.io/aether/internal/controller/enrollment"
 	"aether.io/aether/internal/controller/events"
 	"aether.io/aether/internal/controller/podowner"
@@ -67,7 +68,8 @@ func (c *controller) setupCluster() error {
 	c.addHTTPListeners(cfg)
 	return inOrder(
 		k.setupLastGood, k.setupQuarantineStore, k.setupProjection, k.setupSource, k.setupCAStorage,
-		k.setupPods, k.setupEvents, k.setupDenials, k.setupProvisioning, k.setupSeeding, k.setupStartupTaint, k.setupElection,
+		k.setupPods, k.setupEvents, k.setupDenials, k.setupProvisioning, k.setupSeeding, k.setupStartupTaint, k.setupAgentDrains,
+		k.setupElection,
 	)
 }
 
@@ -214,6 +216,26 @@ func (k *cluster) setupStartupTaint() error {
 		return err
 	}
 	k.platform.addLeader("startup taint", remover.Run)
+	return nil
+}
+
+// setupAgentDrains has the leader detach draining agents from their DaemonSet, if that is enabled.
+func (k *cluster) setupAgentDrains() error {
+	cfg := k.cfg.Cluster
+	if !cfg.DetachAgents {
+		return nil
+	}
+	client, err := coreclient.NewForConfig(k.client)
+	if err != nil {
+		return err
+	}
+	drains, err := agentdrain.New(agentdrain.Config{
+		Pods: client.Pods(k.cfg.ReleaseNamespace), Agents: cfg.AgentSelector, Restored: k.platform.restored, Log: k.cfg.Log,
+	})
+	if err != nil {
+		return err
+	}
+	k.platform.addLeader("agent drains", drains.Run)
 	return nil
 }
 

@@ -70,6 +70,7 @@ type ClusterConfig struct {
 	Mesh              bool   // run the service mesh
 	AgentSelector     string // labels of the agent pods, as key=value pairs
 	RegistrarSelector string // labels of the registrar pods, as key=value pairs
+	DetachAgents      bool   // detach draining agent pods from their DaemonSet
 	StartupTaint      string // key of the taint to remove from nodes whose agent is Ready; empty for none
 	SPIRETrustDomain  string // trust domain of the mesh if SPIRE issues its SVIDs; empty means the built-in CA
 
