@@ -18,7 +18,8 @@ import (
 )
 
 func meshCommand() *cobra.Command {
-	return group("mesh", "Show the clusters of the service mesh, set up its DNS, or remove it from a cluster", meshClustersCommand(), meshDNSCommand(), meshRemoveCommand())
+	return group("mesh", "Show the clusters of the service mesh, set up its DNS, end a drain, or remove it",
+		meshClustersCommand(), meshDNSCommand(), meshEndDrainCommand(), meshRemoveCommand())
 }
 
 // dnsTimeout limits each API request of "mesh dns".

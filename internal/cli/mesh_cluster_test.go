@@ -114,11 +114,37 @@ func TestMeshCommands(t *testing.T) {
 	c.want("get processes", 0, "registrar - false", "agent - true")
 	c.want("mesh remove", 1, "pass the aether-agent image")
 	c.want("mesh remove --image agent", 0, "(1 now)", "Dry run")
+	c.checkEndDrain()
 	c.checkDNS()
 
 	// Pod Security warns about a Deployment whose pods it would reject.
 	const example = "--filename=../../examples/mesh/"
 	c.kubectl("", "create", "--warnings-as-errors", example+"app.yaml", example+"client.yaml", example+"outside.yaml")
+}
+
+// No kubelet runs, so deleted pods stay. Only node n1 has a Ready agent.
+func (c meshCluster) checkEndDrain() {
+	const system = "--namespace=aether-system"
+	c.want("mesh end-drain --yes", 0, "No agent is draining")
+	c.want("mesh end-drain --yes --node typo", 1, "no agent pod on node typo")
+	c.want("mesh end-drain --yes --node=", 1, "--node is empty")
+	for _, node := range []string{"n1", "n2"} {
+		c.kubectl("", "run", system, "old-"+node, "--image=i", "--labels=app.kubernetes.io/name=aether,app.kubernetes.io/component=agent",
+			`--overrides={"spec": {"nodeName": "`+node+`"}}`)
+	}
+	c.kubectl("", "delete", system, "pods", "old-n1", "old-n2", "--grace-period=3600", "--wait=false")
+	expectGrace := func(want string) {
+		c.Helper()
+		got := c.kubectl("", "get", system, "pods", "--output=jsonpath={.items[*].metadata.deletionGracePeriodSeconds}")
+		if got != want {
+			c.Errorf("the terminating pods have the grace periods %q, want %q", got, want)
+		}
+	}
+	c.want("mesh end-drain", 0, "n1 old-n1", "n2 old-n2", "Dry run")
+	c.want("mesh end-drain --yes --node n2", 1, "without a Ready agent")
+	expectGrace("3600 3600")
+	c.want("mesh end-drain --yes --timeout 1ms", 1, "did not stop within 1ms: old-n1 on n1")
+	expectGrace("1 3600")
 }
 
 func (c meshCluster) checkDNS() {

@@ -46,6 +46,7 @@ type facts struct {
 
 	controllers []*pod
 	clients     fact[[]*pod] // proxies, agents and registrars
+	draining    []*pod       // terminating agents that still run; clients omits them
 	deployments fact[[]appsv1.Deployment]
 	agentSets   fact[[]appsv1.DaemonSet]
 	events      []corev1.Event // warnings, newest first; they only add detail to findings

@@ -45,6 +45,16 @@ func livePods(all []corev1.Pod) []*pod {
 	return out
 }
 
+func drainingAgents(all []corev1.Pod) []*pod {
+	var out []*pod
+	for n := range all {
+		if p := &all[n]; p.Labels[componentLabel] == agentRole && p.DeletionTimestamp != nil && remote.SummarizePod(p).Running {
+			out = append(out, &pod{Pod: *p, running: true})
+		}
+	}
+	return out
+}
+
 func (g *gatherer) gatherWorkloads(ctx context.Context) {
 	own := ourLabel + "," + componentLabel + " in (" + strings.Join([]string{sharedProxyRole, agentRole, registrarRole}, ",") + ")"
 	pods := factOf(list[corev1.Pod](ctx, g, core("pods"), g.namespace, remote.Selector{Labels: own}))
@@ -54,6 +64,7 @@ func (g *gatherer) gatherWorkloads(ctx context.Context) {
 		g.deployments = concat(g.deployments, listWatched[appsv1.Deployment](ctx, g, apps("deployments"), remote.Selector{Labels: infra.ManagedByLabel + "=" + infra.FieldManager}))
 	}
 	g.clients = factOf(livePods(pods.value), pods.err)
+	g.draining = drainingAgents(pods.value)
 	if g.mesh {
 		g.agentSets = factOf(list[appsv1.DaemonSet](ctx, g, apps("daemonsets"), g.namespace, remote.Selector{Labels: ourLabel + "," + componentLabel + "=" + agentRole}))
 	}
@@ -74,7 +85,7 @@ func (g *gatherer) queryPods(ctx context.Context) {
 			}
 		}
 	}
-	for _, p := range g.clients.value {
+	for _, p := range slices.Concat(g.clients.value, g.draining) {
 		p.seen = seen[p.UID]
 	}
 	suspects := sample(slice.Filter(g.clients.value, func(p *pod) bool {

@@ -108,7 +108,26 @@ func checkAgents(f *facts, v *verdict) {
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		checkCaptureSets(byNode[node], v)
 	}
-	v.ok("%s with managed pods, each with a Ready agent", printer.Plural(len(nodes), "node"))
+	checkDraining(f, v)
+	draining := ""
+	if len(f.draining) > 0 {
+		draining = "; " + printer.Plural(len(f.draining), "old agent") + " draining"
+	}
+	v.ok("%s with managed pods, each with a Ready agent%s", printer.Plural(len(nodes), "node"), draining)
+}
+
+// checkDraining warns about draining agents whose connections may not follow policy changes.
+func checkDraining(f *facts, v *verdict) {
+	for _, p := range f.draining {
+		switch {
+		case !p.connected():
+			v.warn("is draining, and no controller reports it as connected, so policy changes may not reach its connections").about(p.String()).
+				fix("unless the pod has just stopped, run: kubectl --namespace %s logs %s --container aether-agent", p.Namespace, p.Name)
+		case p.seen.Laggard != "" || len(p.seen.Refused) > 0:
+			v.warn("is draining, and has not applied the latest configuration").about(p.String()).
+				fix(`run "aetherctl get proxies" for the details, or "aetherctl mesh end-drain --node %s"`, p.Spec.NodeName)
+		}
+	}
 }
 
 // checkCaptureSets warns about a Ready agent whose pods do not share their capture sets.

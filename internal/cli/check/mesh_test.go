@@ -17,6 +17,7 @@ func TestMeshPermissionsFollowTheChartsVersion(t *testing.T) {
 	added := []permission{
 		{account: svid.ControllerAccount, verb: "get", resource: "nodes"},
 		{account: svid.ControllerAccount, namespace: "system", verb: "get", resource: "daemonsets.apps", name: "aether-agent"},
+		{account: svid.ControllerAccount, namespace: "system", verb: "patch", resource: "pods"},
 		{account: svid.RegistrarAccount, verb: "list", resource: "referencegrants.gateway.networking.k8s.io"},
 	}
 	installed := func(args ...string) settings {
@@ -26,7 +27,7 @@ func TestMeshPermissionsFollowTheChartsVersion(t *testing.T) {
 		settings settings
 		want     bool
 	}{
-		"the current mesh":  {installed("--mesh-enabled", "--mesh-memory=384Mi"), true},
+		"the current mesh":  {installed("--mesh-enabled", "--mesh-memory=384Mi", "--detach-draining-agents"), true},
 		"a planned mesh":    {plannedSettings("system", Plan{Mesh: true}), true},
 		"the mesh of 0.2.0": {installed("--mesh-enabled"), false},
 		"no mesh":           {installed(), false},
@@ -67,5 +68,19 @@ func TestUnsharedCaptureSetsAreOnlyAWarning(t *testing.T) {
 		if !agent.works() {
 			t.Errorf("%s: the agent counts as unhealthy", state)
 		}
+	}
+}
+
+func TestDrainingAgentsMustStayCurrent(t *testing.T) {
+	for want, seen := range map[string]*fleet.Proxy{
+		"ok … 1 old agent draining":              {Connected: true},
+		"warning … has not applied … end-drain":  {Connected: true, Laggard: "no acknowledgment"},
+		"warning … policy changes may not reach": nil,
+	} {
+		agent := &pod{running: true, ready: true}
+		agent.Labels = map[string]string{componentLabel: agentRole}
+		f := &facts{clients: factOf([]*pod{agent}, nil), draining: []*pod{{seen: seen}}}
+		f.agentSets.value = []appsv1.DaemonSet{{}}
+		expectOne(t, want, f, checkAgents, want)
 	}
 }

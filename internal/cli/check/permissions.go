@@ -106,6 +106,9 @@ func ownNamespacePermissions(s settings) []permission {
 	if s.mesh && !s.firstMesh {
 		r.allow("get", "daemonsets.apps:"+agentDaemonSet)
 	}
+	if s.detachesAgents {
+		r.allow("patch delete", "pods")
+	}
 	if s.seeds {
 		r.allow("create", "meshconfigs.config.aether.io")
 		r.allow("create patch", "configmaps:"+s.release+"-seeded")

@@ -43,6 +43,7 @@ type settings struct {
 	mesh, dedicated bool
 	seeds           bool // the controller creates the default MeshConfig
 	legacy          bool // the chart predates CA rotation, and needs fewer permissions
+	detachesAgents  bool // the controller detaches draining agent pods
 	firstMesh       bool // the mesh is that of 0.2.0, which needs fewer permissions
 	withoutIngress  bool // the chart is known or assumed to be older than 0.3.0, and reads neither Ingresses nor EgressPolicies
 
@@ -74,6 +75,7 @@ func settingsOf(namespace string, pod *corev1.PodSpec) settings {
 		spireTrustDomain: flag("--spire-trust-domain"),
 		webhook:          flag("--webhook-bind-address") != "", patchesWebhook: flag("--webhook-configuration") != "",
 	}
+	s.detachesAgents = flag("--detach-draining-agents") == "true"
 	s.firstMesh = s.mesh && flag("--mesh-memory") == "" // later charts always pass it
 	// The controller does not start with an invalid duration, which controller-pods reports.
 	s.svidTTL, _ = time.ParseDuration(cmp.Or(flag("--discovery-svid-ttl"), env("SVID_TTL"), "24h"))
@@ -90,7 +92,7 @@ func plannedSettings(namespace string, p Plan) settings {
 	return settings{
 		namespace: namespace, release: "aether", account: svid.ControllerAccount, class: cmp.Or(p.GatewayClass, DefaultGatewayClass),
 		watched: withRelease(namespace, p.WatchNamespaces), caSecretName: cakube.DefaultSecret,
-		mesh: p.Mesh, dedicated: true, webhook: true,
+		mesh: p.Mesh, detachesAgents: p.Mesh, dedicated: true, webhook: true,
 	}
 }
 
