@@ -401,8 +401,11 @@ mesh:
     # Maximum number or percentage of agent pods that a rolling update stops at once. Applies only if maxSurge is 0.
     maxUnavailable: 1
     # Maximum time for which a replaced agent pod keeps its open connections. TCP connections and streams that
-    # last longer are cut. With --wait, Helm's --timeout must exceed it.
-    drainSeconds: 120
+    # last longer are cut. "aetherctl mesh end-drain" stops the pod earlier.
+    drainSeconds: 3600
+    # Let a rollout finish while the old pods drain. The controller gets permission to patch and delete pods in the
+    # release namespace. With false, Helm's --wait includes the drain, so lower drainSeconds or raise --timeout.
+    detachDraining: true
     # Resources of the aether-agent container. The last known good configuration is stored in memory and counts
     # toward the limit.
     resources:

@@ -80,7 +80,8 @@ var extractors = map[string]func(*testing.T, tree) names{
 // changedDefaults are the recorded defaults that a later release changed, with an upgrade note.
 var changedDefaults = map[string][]string{
 	"0.1.0": {"values.controller.replicas default 1", "values.proxy.envoy.concurrency default 0"},
-	"0.2.0": {"values.mesh.agent.maxSurge default 1"},
+	"0.2.0": {"values.mesh.agent.maxSurge default 1", "values.mesh.agent.drainSeconds default 120"},
+	"0.3.0": {"values.mesh.agent.drainSeconds default 120"},
 }
 
 func recordPath(r build.Release, category string) string {
@@ -131,7 +132,7 @@ func TestReleasedNamesStillExist(t *testing.T) {
 
 func TestRenamedNamesAreDetected(t *testing.T) {
 	changed := tree{root: t.TempDir(), bin: t.TempDir()}
-	rename := strings.NewReplacer(`"imagePullSecrets"`, `"pullSecrets"`, "drainSeconds: 120", "drainSeconds: 12",
+	rename := strings.NewReplacer(`"imagePullSecrets"`, `"pullSecrets"`, "drainSeconds: 30", "drainSeconds: 3",
 		"drainSeconds:\n", "drain:\n", "default: Gateway\n", "default: Service\n")
 	for _, file := range append(crdFiles(t, current(t)), filepath.Join(root, alertsFile),
 		filepath.Join(root, valuesSchema), filepath.Join(root, valuesFile)) {
@@ -151,7 +152,7 @@ func TestRenamedNamesAreDetected(t *testing.T) {
 		},
 		"helm-values": {
 			"values.imagePullSecrets array", "values.imagePullSecrets[] object", "values.imagePullSecrets[].name string",
-			"values.mesh.agent.drainSeconds default 120",
+			"values.mesh.removal.drainSeconds default 30",
 		},
 	} {
 		if diff := cmp.Diff(want, missing(t, build.LatestRelease(), category, extractors[category](t, changed))); diff != "" {

@@ -60,18 +60,26 @@ true
 {{- end }}
 {{- end }}
 
-{{/* The volumes and mounts with which the agent and the registrar authenticate to the controller. */}}
+{{/*
+The volumes and mounts with which the agent and the registrar authenticate to the controller. The volumes take the
+token's lifetime in seconds.
+*/}}
 {{- define "aether.discoveryVolumes" -}}
 - name: discovery-token
   projected:
     sources:
-      - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+      - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: {{ . }}}
 - name: trust-bundle
   configMap: {name: coxswain-discovery-trust}
 {{- end }}
 {{- define "aether.discoveryMounts" -}}
 - {name: discovery-token, mountPath: /var/run/secrets/coxswain/discovery-token, readOnly: true}
 - {name: trust-bundle, mountPath: /var/run/secrets/coxswain/trust-bundle, readOnly: true}
+{{- end }}
+
+{{/* Non-empty if the controller detaches draining agents. helm upgrade --reuse-values may omit the value. */}}
+{{- define "aether.detachAgents" -}}
+{{- if and (include "aether.mesh" .) (ne (toString ((.Values.mesh).agent).detachDraining) "false") }}true{{ end }}
 {{- end }}
 
 {{/* The key of the startup taint, or empty if it is disabled. */}}

@@ -11,8 +11,14 @@ restarting Envoy. Envoy's probes and both preStop hooks are the same as in a gat
 {{- end }}
 {{- $c := dict "root" . "component" "agent" }}
 {{- $agent := .Values.mesh.agent }}
-{{- $drain := dig "drainSeconds" 120 $agent | int }}
+{{- $drain := dig "drainSeconds" 3600 $agent | int }}
 {{- $grace := add $drain 15 }}
+{{- /*
+The kubelet does not refresh the token of a terminating pod, and refreshes others after 80% of their lifetime or 24 hours.
+The remainder must cover the drain and the kubelet's delay.
+*/}}
+{{- $remainder := add $grace 180 }}
+{{- $tokenSeconds := max 3600 (min (mul 5 $remainder) (add 86400 $remainder)) }}
 {{- $maxSurge := include "aether.agentSurge" . }}
 {{- /* The launcher sizes Envoy for its node, unless the values determine the number of workers. */}}
 {{- $workers := include "aether.workers" $agent.envoy | int }}
@@ -279,5 +285,5 @@ spec:
         - name: spire-admin
           hostPath: {path: {{ include "aether.spireAdminSocket" . | dir | quote }}, type: Directory}
         {{- end }}
-        {{- include "aether.discoveryVolumes" . | nindent 8 }}
+        {{- include "aether.discoveryVolumes" $tokenSeconds | nindent 8 }}
 {{- end }}

@@ -139,6 +139,12 @@ rules:
     resourceNames: [aether-agent]
     verbs: [get]
 {{- end }}
+{{- if include "aether.detachAgents" . }}
+  # Detach draining agents from their DaemonSet, and end a drain that blocks a new agent.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch, delete]
+{{- end }}
 {{- if not (include "aether.dedicated" .) }}
   # With dedicated Gateways, the rules for the watched namespaces include the next three.
   # Publish the trust bundle. The end of a CA rotation recreates it.

@@ -54,6 +54,9 @@ spec:
             - --agent-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance={{ .Release.Name }},app.kubernetes.io/component=agent
             - --registrar-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance={{ .Release.Name }},app.kubernetes.io/component=registrar
             {{- end }}
+            {{- if include "aether.detachAgents" . }}
+            - --detach-draining-agents
+            {{- end }}
             {{- with include "aether.startupTaint" . }}
             - --startup-taint={{ . }}
             {{- end }}

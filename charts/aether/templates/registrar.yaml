@@ -159,7 +159,7 @@ spec:
             - {name: collector-ca, mountPath: /etc/aether/collector-ca, readOnly: true}
             {{- end }}
       volumes:
-        {{- include "aether.discoveryVolumes" . | nindent 8 }}
+        {{- include "aether.discoveryVolumes" 3600 | nindent 8 }}
         {{- if include "aether.etcd" . }}
         - name: etcd-client
           secret: {secretName: {{ $registrar.etcd.secretName | quote }}}

@@ -146,6 +146,22 @@ func (r Release) Install(ctx context.Context, name, chart string, args ...string
 		all = append(all, "--take-ownership", "--force-conflicts")
 	}
 	_, err := r.Helm(ctx, append(all, args...)...)
+	if err != nil || name != Name || !r.Mesh {
+		return err
+	}
+	return r.AwaitDrains(ctx)
+}
+
+// AwaitDrains waits until the replaced agent pods are gone, which a rollout does not wait for. With Config.Mesh,
+// their drain is short.
+func (r Release) AwaitDrains(ctx context.Context) error {
+	names, err := r.Cluster.Kubectl(ctx, "", "get", "pods", "--namespace="+Namespace, "--selector=app.kubernetes.io/component=agent",
+		"--output=jsonpath={.items[?(@.metadata.deletionTimestamp)].metadata.name}")
+	if err != nil || names == "" {
+		return err
+	}
+	wait := []string{"wait", "--namespace=" + Namespace, "--for=delete", "--timeout=" + Timeout.String(), "pods"}
+	_, err = r.Cluster.Kubectl(ctx, "", append(wait, strings.Fields(names)...)...)
 	return err
 }
 

@@ -105,3 +105,30 @@ func TestAgentWorkersFollowTheNodeUnlessSet(t *testing.T) {
 		}
 	}
 }
+
+// The kubelet refreshes a token after 80% of its lifetime or 24 hours, and never in a terminating pod.
+func TestAgentTokenOutlastsTheDrain(t *testing.T) {
+	for _, drain := range []string{"1", "3600", "86400"} {
+		pod := agentDaemonSet(t, "--set=mesh.agent.drainSeconds="+drain).Template.Spec
+		at := slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == "discovery-token" })
+		lifetime := *pod.Volumes[at].Projected.Sources[0].ServiceAccountToken.ExpirationSeconds
+		if remainder := max(lifetime/5, lifetime-86400); remainder <= *pod.TerminationGracePeriodSeconds {
+			t.Errorf("a drain of %s s can start with a token that expires in %d s", drain, remainder)
+		}
+	}
+}
+
+func TestControllerPatchesPodsOnlyToDetachAgents(t *testing.T) {
+	for values, want := range map[string]bool{
+		"mesh.enabled=false": false,
+		"mesh.enabled=true,mesh.agent.detachDraining=false": false,
+		"mesh.enabled=true,mesh.agent.detachDraining=null":  true, // as after --reuse-values
+	} {
+		rendered := render(t, "--set="+values)
+		for _, text := range []string{"--detach-draining-agents", "resources: [pods]\n    verbs: [patch, delete]"} {
+			if got := strings.Contains(rendered, text); got != want {
+				t.Errorf("%s renders %q: %t, want %t", values, text, got, want)
+			}
+		}
+	}
+}

@@ -62,6 +62,8 @@ func TestPodsRBAC(t *testing.T) {
 		{r.Namespace, "patch", "configmaps/aether-quarantine", false},
 		{r.Namespace, "create", "pods", false},
 		{r.Namespace, "patch", "pods", false},
+		{r.Namespace, "delete", "pods", false},
+		{release.Namespace, "patch", "pods", r.Mesh},
 		{r.Namespace, "patch", "pods:status", r.Mesh},
 		{r.Namespace, "create", "serviceaccounts:token", false},
 		{release.Namespace, "create", "rolebindings.rbac.authorization.k8s.io", false},

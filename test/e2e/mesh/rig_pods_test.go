@@ -16,6 +16,7 @@ import (
 
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/test/framework/echo"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/pods"
 	"aether.io/aether/test/framework/traffic"
 )
@@ -47,6 +48,7 @@ func newRig(t testing.TB, labels ...string) rig {
 	t.Helper()
 	r := rig{pods.New(t)}
 	r.System("rollout", "status", "daemonset/aether-agent", waitFlag)
+	must.NoError(t, r.AwaitDrains(t.Context()))
 	r.waitForAgentStreams()
 	r.label(labels...)
 	return r

@@ -754,6 +754,10 @@ rules:
     resources: [daemonsets]
     resourceNames: [aether-agent]
     verbs: [get]
+  # Detach draining agents from their DaemonSet, and end a drain that blocks a new agent.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch, delete]
 ---
 # Source: aether/templates/registrar-etcd.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -905,7 +909,7 @@ spec:
       serviceAccountName: aether-agent
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 135
+      terminationGracePeriodSeconds: 3615
       securityContext:
         # Kubernetes gives added capabilities only to root.
         runAsUser: 0
@@ -961,7 +965,7 @@ spec:
             - --envoy-bootstrap=/var/run/aether-agent/envoy.json
             - --last-good-dir=/var/run/aether-agent/last-good
             - --drain-socket=/var/run/aether-agent/drain.sock
-            - --drain-timeout=120s
+            - --drain-timeout=3600s
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
             - --cluster-name=east
@@ -1017,7 +1021,7 @@ spec:
             postStart:
               exec: {command: [/usr/local/bin/aether-cni, install-launcher, /var/run/aether-agent/launcher]}
             preStop:
-              exec: {command: [/usr/local/bin/aether-agent, drain, --drain-socket=/var/run/aether-agent/drain.sock, --timeout=135s]}
+              exec: {command: [/usr/local/bin/aether-agent, drain, --drain-socket=/var/run/aether-agent/drain.sock, --timeout=3615s]}
           resources:
             limits:
               memory: 512Mi
@@ -1130,7 +1134,7 @@ spec:
         - name: discovery-token
           projected:
             sources:
-              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 3600}
+              - serviceAccountToken: {audience: coxswain-discovery, path: token, expirationSeconds: 18975}
         - name: trust-bundle
           configMap: {name: coxswain-discovery-trust}
 
@@ -1201,6 +1205,7 @@ spec:
             - --mesh-enabled
             - --agent-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=agent
             - --registrar-selector=app.kubernetes.io/name=aether,app.kubernetes.io/instance=aether,app.kubernetes.io/component=registrar
+            - --detach-draining-agents
             - --proxy-template=/etc/aether/proxy-template/pod.yaml
             - --bind=0.0.0.0
             - --access-log=/dev/stdout
