@@ -5,8 +5,8 @@ package mesh
 // receives new connections. Peers always dial InboundPort.
 type Slot uint8
 
-// Slots is the number of slots: one for the current agent, one for its successor, and one for a
-// predecessor that is still draining.
+// Slots is the number of slots: one for the current agent, and two for its successor or for
+// predecessors that are still draining.
 const Slots Slot = 3
 
 // Port returns the slot's counterpart of a port of slot 0, such as HTTPPort.
