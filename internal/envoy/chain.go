@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
+	tlsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/transport_sockets/tls/v3"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -55,6 +56,21 @@ type CertificateGroup struct {
 	Headers []hcm.CertificateHeader // set in addition to those of the chain
 }
 
+// ownMark is in the name of the filter chain for a group with Own.
+const ownMark = "|host|"
+
+// OnlyAddsCertificate reports whether the host of an encoded filter chain has the same routes without that chain.
+func OnlyAddsCertificate(encoded []byte) bool {
+	var chain listenerv3.FilterChain
+	err := proto.Unmarshal(encoded, &chain)
+	if err != nil || !strings.Contains(chain.GetName(), ownMark) {
+		return false
+	}
+	var tls tlsv3.DownstreamTlsContext
+	err = chain.GetTransportSocket().GetTypedConfig().UnmarshalTo(&tls) // fails for QUIC, whose clients also have TCP
+	return err != nil || tls.GetRequireClientCertificate() == nil
+}
+
 // chainVariant is a chain, or its copy for one certificate group.
 type chainVariant struct {
 	Chain
@@ -71,7 +87,7 @@ func (c Chain) variants() []chainVariant {
 			v.Clients, v.suffix = g.Clients, "|clients|"+g.SNI[0]
 		}
 		if g.Own {
-			v.suffix, v.OneOfMany = "|host|"+g.SNI[0], true
+			v.suffix, v.OneOfMany = ownMark+g.SNI[0], true
 			v.HTTP.CertificateHeaders = slices.Concat(c.HTTP.CertificateHeaders, g.Headers)
 		}
 		list = append(list, v)

@@ -3,8 +3,10 @@ package envoyadmin
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/url"
 	"slices"
+	"time"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
@@ -47,6 +49,23 @@ func (c *Client) dumpNames(ctx context.Context, typeURL, query string, read func
 	}
 	slices.SortFunc(out, resource.Name.Compare)
 	return slices.Compact(out), nil
+}
+
+// DrainTime returns how long Envoy keeps the connections of a replaced filter chain open.
+func (c *Client) DrainTime(ctx context.Context) (time.Duration, error) {
+	var info struct {
+		Options struct {
+			DrainTime string `json:"drain_time"`
+		} `json:"command_line_options"`
+	}
+	if err := c.GetJSON(ctx, "/server_info", &info); err != nil {
+		return 0, err
+	}
+	d, err := time.ParseDuration(info.Options.DrainTime)
+	if err != nil {
+		return 0, fmt.Errorf("parse Envoy's drain time: %w", err)
+	}
+	return d, nil
 }
 
 // warmingClusters reads the name from an entry of dynamic_warming_clusters.

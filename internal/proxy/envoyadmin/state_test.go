@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
@@ -112,6 +113,30 @@ func TestWarming(t *testing.T) {
 			got, err := slices.Concat(clusters, listeners), errors.Join(clusterErr, listenerErr)
 			if !slices.Equal(got, tt.want) || (err != nil) != tt.fails {
 				t.Errorf("warming %v, %v; want %v", got, err, tt.want)
+			}
+		})
+	}
+}
+
+func TestDrainTime(t *testing.T) {
+	tests := map[string]struct {
+		answer string
+		want   time.Duration
+		fails  bool
+	}{
+		"seconds":          {`{"command_line_options":{"drain_time":"600s"}}`, 10 * time.Minute, false},
+		"none":             {`{"command_line_options":{"drain_time":"0s"}}`, 0, false},
+		"missing field":    {`{}`, 0, true},
+		"invalid JSON":     {"no", 0, true},
+		"invalid duration": {`{"command_line_options":{"drain_time":"soon"}}`, 0, true},
+	}
+	for name, tt := range tests {
+		t.Run(name, func(t *testing.T) {
+			c := New(admin(t, map[string]string{"/server_info": tt.answer}))
+			defer c.Close()
+			got, err := c.DrainTime(t.Context())
+			if got != tt.want || (err != nil) != tt.fails {
+				t.Errorf("got %s, %v; want %s", got, err, tt.want)
 			}
 		})
 	}

@@ -107,7 +107,7 @@ func (l *loop) run(ctx context.Context) {
 			l.tracker.Retry()
 		case <-l.pace.C:
 			l.pacing = false
-			l.tracker.Elapse(paceInterval)
+			l.tracker.Elapse(paceInterval, l.lastPoll.drain)
 		case <-l.tick.C:
 			l.ticking = false
 			l.checkStalled(ctx)
@@ -333,7 +333,9 @@ func (l *loop) startPoll() {
 		return
 	}
 	l.polling, l.pollStartedAt = true, l.tracker.ListenerReplies()
-	request := pollRequest{ports: l.tracker.Ports(), alive: l.stream != nil, clusters: !l.tracker.ClustersAnswered()}
+	request := pollRequest{
+		ports: l.tracker.Ports(), alive: l.stream != nil, drain: l.cfg.MemoryLimit > 0, clusters: !l.tracker.ClustersAnswered(),
+	}
 	l.polls <- request // never blocks: capacity is 1 and no poll is outstanding
 }
 

@@ -2,6 +2,7 @@ package xds
 
 import (
 	"context"
+	"time"
 
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/envoyadmin"
@@ -11,6 +12,7 @@ import (
 type pollRequest struct {
 	ports []uint32 // ports of the accepted listeners
 	alive bool     // Envoy is connected, so its admin API can be queried
+	drain bool     // also fetch Envoy's drain time
 	// clusters means that a cluster may be warming. Envoy withholds its ACK meanwhile, so none is after all ACKs.
 	clusters bool
 }
@@ -21,6 +23,7 @@ type pollResult struct {
 	bound   []uint32
 	err     error // admin API error; warming is then unknown
 	portErr error
+	drain   time.Duration // at most maxPacedDrain
 }
 
 // poll runs checks one at a time until ctx is done, so that their I/O never blocks the event loop.
@@ -32,9 +35,12 @@ func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results cha
 		case <-ctx.Done():
 			return
 		case q := <-polls:
-			v := pollResult{request: q}
+			v := pollResult{request: q, drain: maxPacedDrain}
 			if q.alive && s.cfg.AdminSocket != "" {
 				v.warming, v.err = warming(ctx, admin, q.clusters)
+				if q.drain {
+					v.drain = drainTime(ctx, admin)
+				}
 			}
 			v.bound, v.portErr = envoyadmin.Listening(q.ports)
 			results <- v // never blocks: capacity is 1 and only one request is outstanding
@@ -50,4 +56,16 @@ func warming(ctx context.Context, admin *envoyadmin.Client, withClusters bool) (
 	}
 	clusters, err := admin.WarmingClusters(ctx)
 	return append(clusters, listeners...), err
+}
+
+// maxPacedDrain is Envoy's default drain time. Pacing listeners for a longer one could delay a new host for hours.
+const maxPacedDrain = 10 * time.Minute
+
+// drainTime returns how long Envoy is assumed to hold a replaced listener.
+func drainTime(ctx context.Context, admin *envoyadmin.Client) time.Duration {
+	d, err := admin.DrainTime(ctx)
+	if err != nil {
+		return maxPacedDrain
+	}
+	return min(d, maxPacedDrain)
 }

@@ -37,7 +37,7 @@ type Config struct {
 	DualStack   bool   // listeners on 0.0.0.0 also accept IPv6; must not change while Envoy runs
 	// LimitBuffers bounds the kernel memory of the connections that listeners accept.
 	LimitBuffers bool
-	// MemoryLimit is Envoy's, in bytes. If it is set, replaced listeners may use about a quarter of it.
+	// MemoryLimit is Envoy's, in bytes. If it is set, replaced listeners may use up to a third of it.
 	MemoryLimit uint64
 
 	// ExternalMeshCA means that the mesh's certificates are not from the built-in CA. Observed then omits

@@ -2,11 +2,11 @@ package delta
 
 import (
 	"bytes"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/proxy/xds/kind"
 )
@@ -14,9 +14,6 @@ import (
 // Envoy keeps each replaced version of a listener for its drain time, even if no connection drains. Many new
 // certificates in a row would therefore fill its heap (ADR 0089).
 const (
-	// drainTime is Envoy's default, which the shared proxies use.
-	drainTime = 10 * time.Minute
-
 	// The memory that a replaced listener holds, for each byte of its encoding and for each filter chain.
 	copyBytesPerByte  = 2
 	copyBytesPerChain = 4_500
@@ -38,7 +35,7 @@ func (b *Tracker) paceListeners(items []item) []item {
 		}
 		_, due := s.due[i.name]
 		delete(s.due, i.name)
-		if !due && b.copies >= b.CopyBudget/2 && size >= minPacedBytes && keepsSettings(live, i.res) {
+		if !due && size >= minPacedBytes && b.mustWait(live, i.res) {
 			s.delayed[i.name] = struct{}{}
 			continue
 		}
@@ -53,27 +50,39 @@ func copySize(listener *resource.Resource) int64 {
 	return int64(copyBytesPerByte*len(listener.Payload) + copyBytesPerChain*len(l.Chains))
 }
 
-// keepsSettings reports whether next only adds or removes filter chains. Any other change could tighten a check.
-func keepsSettings(old, next *resource.Resource) bool {
-	a, _ := kind.ParseListener(old.Payload)
-	b, _ := kind.ParseListener(next.Payload)
-	before := make(map[string][]byte, len(a.Chains))
-	for _, chain := range a.Chains {
-		before[kind.ChainName(chain)] = chain
+// mustWait reports whether there is no room for the copy that a listener update leaves. A change of existing settings
+// never waits, because it could tighten a check. Hosts that move between chains fail while they wait, because their
+// routes move at once. They therefore have a reserve that new certificates cannot use.
+func (b *Tracker) mustWait(old, next *resource.Resource) bool {
+	if b.copies < b.CopyBudget/2 {
+		return false
 	}
-	changed := slices.ContainsFunc(b.Chains, func(chain []byte) bool {
-		was, existed := before[kind.ChainName(chain)]
-		return existed && !bytes.Equal(was, chain)
-	})
-	return !changed && proto.Equal(a.Listener, b.Listener)
+	from, _ := kind.ParseListener(old.Payload)
+	to, _ := kind.ParseListener(next.Payload)
+	removed := make(map[string][]byte, len(from.Chains))
+	for _, chain := range from.Chains {
+		removed[kind.ChainName(chain)] = chain
+	}
+	moves := false
+	for _, chain := range to.Chains {
+		name := kind.ChainName(chain)
+		was, existed := removed[name]
+		if existed && !bytes.Equal(was, chain) {
+			return false
+		}
+		moves = moves || !existed && !envoy.OnlyAddsCertificate(chain)
+		delete(removed, name)
+	}
+	usesReserve := (moves || len(removed) > 0) && b.copies < b.CopyBudget/4*3
+	return !usesReserve && proto.Equal(from.Listener, to.Listener)
 }
 
 // HasCopies reports whether Envoy may still hold replaced listeners, so that Elapse must be called.
 func (b *Tracker) HasCopies() bool { return b.copies > 0 }
 
 // Elapse accounts for the passing of time, and requeues the delayed listeners once there is room.
-func (b *Tracker) Elapse(d time.Duration) {
-	freed := int64(float64(b.CopyBudget/2) * d.Seconds() / drainTime.Seconds())
+func (b *Tracker) Elapse(d, drainTime time.Duration) {
+	freed := int64(float64(b.CopyBudget/2) * d.Seconds() / max(drainTime.Seconds(), 1))
 	b.copies = max(0, b.copies-freed)
 	if b.copies >= b.CopyBudget/2 {
 		return

@@ -18,12 +18,13 @@ func withChains(t *testing.T, name, content string, n int) *resource.Resource {
 		t.Fatal(err)
 	}
 	for i := range n {
-		l.FilterChains = append(l.FilterChains, &listenerv3.FilterChain{Name: strconv.Itoa(i)})
+		l.FilterChains = append(l.FilterChains, &listenerv3.FilterChain{Name: "table|host|" + strconv.Itoa(i)})
 	}
 	return mustNew(t, name, &l)
 }
 
 func TestNewChainsAreBatchedWithinTheBudget(t *testing.T) {
+	const drainTime = 10 * time.Minute
 	b, s := newFixture(t, 1), set{}
 	b.tracker.CopyBudget = 64 << 20
 	b.connect()
@@ -41,7 +42,7 @@ func TestNewChainsAreBatchedWithinTheBudget(t *testing.T) {
 
 	var held int64
 	for i := range 300 { // a new host every two seconds, for the whole drain time
-		b.tracker.Elapse(2 * time.Second)
+		b.tracker.Elapse(2*time.Second, drainTime)
 		next := withChains(t, "large", "1", 301+i)
 		if len(apply(next)) > 0 {
 			held += copySize(next)
@@ -59,11 +60,14 @@ func TestNewChainsAreBatchedWithinTheBudget(t *testing.T) {
 	if got := b.tracker.Pending(); !slices.Equal(got, []resource.Name{waiting.Name}) {
 		t.Errorf("pending: got %v, want the delayed listener", got)
 	}
+	if got := apply(withChains(t, "large", "1", 500)); !slices.Contains(got, "listener large") {
+		t.Errorf("for removed filter chains, sent %q", got)
+	}
 	if got := apply(withChains(t, "large", "2", 700)); !slices.Contains(got, "listener large") {
 		t.Errorf("for a changed filter chain, sent %q", got)
 	}
 	apply(withChains(t, "large", "2", 701))
-	b.tracker.Elapse(drainTime)
+	b.tracker.Elapse(drainTime, drainTime)
 	if got := apply(); !slices.Contains(got, "listener large") || len(b.tracker.Pending()) > 0 {
 		t.Errorf("after the drain time, sent %q, and %v is pending", got, b.tracker.Pending())
 	}
