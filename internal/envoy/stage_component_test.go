@@ -102,7 +102,7 @@ func TestStagesThatReadTheBodyRunInOrder(t *testing.T) {
 			chunked := io.MultiReader(strings.NewReader(body))
 			request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodPost, fmt.Sprintf("http://127.0.0.1:%d/", port), chunked))(t)
 			request.Host, request.Close = host, true
-			got := decode(t, must.Get(http.DefaultClient.Do(request))(t)) //nolint:bodyclose // decode closes it
+			got := decode(t, must.Get(http.DefaultClient.Do(request))(t))
 			if got.Status != want || want == 200 && got.Seen.Header.Get("Content-Length") != "5" {
 				t.Errorf("%q to %s: got %d with the request headers %v, want %d", body, host, got.Status, got.Seen.Header, want)
 			}

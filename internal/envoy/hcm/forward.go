@@ -35,8 +35,8 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 		action = add // the client's values are already removed
 		list = append(list, c.removeForwardingHeaders()...)
 	}
-	list = append(list, set(ScopeHeader, c.firstKey(), overwrite), set(PolicyHeader, strconv.Itoa(stage.Revision), add))
-	list = append(list, set("x-forwarded-host", authority, action))
+	list = append(list, set(ScopeHeader, c.firstKey(), overwrite), set(PolicyHeader, strconv.Itoa(stage.Revision), add),
+		set("x-forwarded-host", authority, action))
 	if c.Port != 0 {
 		list = append(list, set("x-forwarded-port", strconv.FormatUint(uint64(c.Port), 10), action))
 	}
