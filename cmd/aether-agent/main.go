@@ -22,6 +22,7 @@ func main() {
 	cmd := root()
 	os.Exit(run.Main("aether-agent", func(ctx context.Context) error {
 		go gcpace.RunLean(ctx, os.Getenv)
+		go gcpace.ReleaseWhenIdle(ctx, os.Getenv)
 		return cmd.ExecuteContext(ctx)
 	}))
 }
