@@ -13,7 +13,6 @@ import (
 
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
-	"aether.io/aether/internal/envoy/wire"
 )
 
 // Chain is a filter chain. It serves one route table on the connections that it matches.
@@ -48,10 +47,10 @@ type Chain struct {
 // the chain's first one. Each group therefore becomes a copy of the chain with its own certificates.
 type CertificateGroup struct {
 	SNI     []string
-	Secrets []string           // the first covers every name in SNI, and is not the first of another group without Clients
+	Secrets []string           // the first covers every name in SNI
 	Clients ClientCertificates // replaces the chain's, unless it is zero
 
-	// Own names the copy after its server name, so that several groups can have the same Secrets.
+	// Own gives a single server name its own copy. Other groups with the same Secrets and Clients share one.
 	Own     bool
 	Headers []hcm.CertificateHeader // set in addition to those of the chain
 }
@@ -74,25 +73,46 @@ func OnlyAddsCertificate(encoded []byte) bool {
 // chainVariant is a chain, or its copy for one certificate group.
 type chainVariant struct {
 	Chain
-	suffix string // appended to the chain's name
+	name string // the filter chain's name, without the suffix of its peers
 }
 
-// variants returns the chain, followed by a copy for each of its certificate groups.
+// variants returns the chain, followed by a copy for each of its certificate groups. They are named after their
+// certificates, so a certificate keeps its filter chain whether or not it is the default.
 func (c Chain) variants() []chainVariant {
-	list := append(make([]chainVariant, 0, 1+len(c.Groups)), chainVariant{Chain: c})
+	list := append(make([]chainVariant, 0, 1+len(c.Groups)), chainVariant{c, c.nameWith(c.Secrets)})
 	for _, g := range c.Groups {
-		v := chainVariant{c, "|" + strings.Join(g.Secrets, ",")}
+		v := chainVariant{c, c.nameWith(g.Secrets)}
 		v.SNI, v.Secrets = g.SNI, g.Secrets
 		if g.Clients != (ClientCertificates{}) {
-			v.Clients, v.suffix = g.Clients, "|clients|"+g.SNI[0]
+			v.Clients = g.Clients
+			v.name += "|clients|" + g.Clients.Host
 		}
 		if g.Own {
-			v.suffix, v.OneOfMany = ownMark+g.SNI[0], true
+			v.name = c.Name + ownMark + g.SNI[0]
+			v.OneOfMany = true
 			v.HTTP.CertificateHeaders = slices.Concat(c.HTTP.CertificateHeaders, g.Headers)
 		}
 		list = append(list, v)
 	}
 	return list
+}
+
+// nameWith includes the listener's hostname, whose connections must close when it changes.
+func (c Chain) nameWith(secrets []string) string {
+	if len(secrets) == 0 {
+		return c.Name
+	}
+	return c.Name + "|" + strings.Join(slices.Concat(c.SNI, secrets), ",")
+}
+
+// distinct keeps one variant for each filter chain.
+func distinct(variants []chainVariant) []chainVariant {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(variants, func(v chainVariant) bool {
+		repeated := seen[v.name]
+		seen[v.name] = true
+		return repeated
+	})
 }
 
 func (c Chain) check() error {
@@ -139,13 +159,7 @@ func (c Chain) check() error {
 	return within("HTTP settings", c.HTTP.Validate())
 }
 
-// The results of matches for chains without server names.
-const (
-	plainConnections = "plain connections"
-	everyServerName  = "every server name"
-)
-
-// matches describes the connections that the chain matches. Each entry must be unique within a listener.
+// matches returns the connections of the chain, in the form of an [assignment].
 func (c Chain) matches() []string {
 	switch {
 	case len(c.Secrets) == 0:
@@ -156,25 +170,16 @@ func (c Chain) matches() []string {
 	return c.SNI
 }
 
-// encode builds the filter chain for one group of peers. inspected means that the listener has a TLS
-// inspector, so a plaintext chain can match on the transport protocol.
-func (c chainVariant) encode(inspected bool, peers peerGroup) (*listenerv3.FilterChain, error) {
+// encode builds the filter chain for one group of peers.
+func (c chainVariant) encode(peers peerGroup) (*listenerv3.FilterChain, error) {
 	filters, err := c.filters(peers)
 	if err != nil {
 		return nil, err
 	}
-	m := &listenerv3.FilterChain{Name: c.Name + c.suffix + peers.suffix, Filters: filters}
-	match := &listenerv3.FilterChainMatch{DirectSourcePrefixRanges: wire.Ranges(peers.cidrs), SourcePrefixRanges: wire.Ranges(peers.sources)}
-	switch {
-	case len(c.Secrets) > 0:
-		match.TransportProtocol, match.ServerNames = "tls", c.SNI
+	m := &listenerv3.FilterChain{Name: c.name + peers.suffix(), FilterChainMatch: peers.ranges(), Filters: filters}
+	if len(c.Secrets) > 0 {
 		m.TransportSocketConnectTimeout = durationpb.New(handshakeTimeout)
 		m.TransportSocket, err = c.transportSocket("h2", "http/1.1")
-	case inspected:
-		match.TransportProtocol = "raw_buffer"
-	}
-	if !proto.Equal(match, &listenerv3.FilterChainMatch{}) {
-		m.FilterChainMatch = match
 	}
 	return m, err
 }

@@ -70,11 +70,13 @@ func (l Listener) check() error {
 		return invalid("chains", "at least one is required")
 	}
 	var names, matches []string
+	for _, c := range l.Chains {
+		names = append(names, c.Name)
+	}
 	for _, c := range l.variants() {
 		if err := c.check(); err != nil {
 			return within("chain "+c.Name, err)
 		}
-		names = append(names, c.Name+c.suffix)
 		matches = append(matches, c.matches()...)
 	}
 	for _, s := range l.Streams {
@@ -113,7 +115,9 @@ func (l Listener) Resource() (*resource.Resource, error) {
 	for _, c := range l.Chains {
 		tls = tls || len(c.Secrets) > 0
 	}
-	err := cmp.Or(l.addChains(m, tls), l.addListenerFilters(m, tls), l.addStreams(m))
+	var packer wire.Packer
+	m.FilterChainMatcher = l.chainMatcher(&packer, byTransport)
+	err := cmp.Or(packer.Err(), l.addChains(m), l.addListenerFilters(m, tls), l.addStreams(m))
 	if err != nil {
 		return nil, withOrigin(l.Origin, within("listener "+l.Name, err))
 	}
@@ -121,10 +125,11 @@ func (l Listener) Resource() (*resource.Resource, error) {
 }
 
 // addChains adds the filter chains that serve HTTP.
-func (l Listener) addChains(m *listenerv3.Listener, tls bool) error {
-	for _, c := range l.variants() {
-		for _, peers := range l.ProxyProtocol.httpPeerGroups(c.HTTP.Proxies) {
-			chain, err := c.encode(tls, peers)
+func (l Listener) addChains(m *listenerv3.Listener) error {
+	groups := l.peerGroups()
+	for _, c := range distinct(l.variants()) {
+		for _, peers := range groups {
+			chain, err := c.encode(peers)
 			if err != nil {
 				return within("chain "+c.Name, err)
 			}

@@ -133,9 +133,6 @@ func (l Listener) addAnchor(m *listenerv3.Listener) error {
 	if err != nil {
 		return err
 	}
-	never := &listenerv3.FilterChainMatch{TransportProtocol: "none"}
-	m.FilterChains = append(m.FilterChains, &listenerv3.FilterChain{
-		Name: l.Name + "|anchor", FilterChainMatch: never, Filters: []*listenerv3.Filter{manager},
-	})
+	m.FilterChains = append(m.FilterChains, &listenerv3.FilterChain{Name: l.Name + "|anchor", Filters: []*listenerv3.Filter{manager}})
 	return nil
 }

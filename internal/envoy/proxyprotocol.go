@@ -49,7 +49,7 @@ func (p ProxyProtocol) peerGroups() []peerGroup {
 	}
 	list := []peerGroup{{cidrs: wire.Prefixes(p.Trusted)}}
 	if p.Mode == ProxyAccept {
-		list = append(list, peerGroup{suffix: "|direct", direct: true})
+		list = append(list, peerGroup{direct: true})
 	}
 	return list
 }

@@ -54,8 +54,9 @@ func (q QUICListener) Resource() (*resource.Resource, error) {
 	}
 	m.GetAddress().GetSocketAddress().Protocol = corev3.SocketAddress_UDP
 	var packer wire.Packer
+	m.FilterChainMatcher = l.chainMatcher(&packer, byServerName)
 	for _, c := range q.Chains {
-		m.FilterChains = append(m.FilterChains, q.chains(&packer, c)...)
+		m.FilterChains = append(m.FilterChains, q.chains(&packer, c, l.peerGroups())...)
 	}
 	if err := packer.Err(); err != nil {
 		return nil, withOrigin(q.Origin, within("listener "+q.Name, err))
@@ -65,10 +66,10 @@ func (q QUICListener) Resource() (*resource.Resource, error) {
 
 // chains encodes the variants of a chain. Envoy does not support ECDS for QUIC, so each has an inline connection manager,
 // and none follows the table's [Layout].
-func (q QUICListener) chains(p *wire.Packer, c Chain) (list []*listenerv3.FilterChain) {
+func (q QUICListener) chains(p *wire.Packer, c Chain, groups []peerGroup) (list []*listenerv3.FilterChain) {
 	managers := map[managerKey]*listenerv3.Filter{}
-	for _, v := range c.variants() {
-		for _, peers := range (ProxyProtocol{}).httpPeerGroups(c.HTTP.Proxies) {
+	for _, v := range distinct(c.variants()) {
+		for _, peers := range groups {
 			key := v.managerKey(peers)
 			if managers[key] == nil {
 				config := v.connectionManager(peers)
@@ -85,8 +86,8 @@ func (q QUICListener) chains(p *wire.Packer, c Chain) (list []*listenerv3.Filter
 
 func (q QUICListener) chain(p *wire.Packer, c chainVariant, peers peerGroup, http *listenerv3.Filter) *listenerv3.FilterChain {
 	m := &listenerv3.FilterChain{
-		Name:             c.Name + c.suffix + peers.suffix,
-		FilterChainMatch: &listenerv3.FilterChainMatch{ServerNames: c.SNI, SourcePrefixRanges: wire.Ranges(peers.sources)},
+		Name:             c.name + peers.suffix(),
+		FilterChainMatch: peers.ranges(),
 		TransportSocket: p.TransportSocket("envoy.transport_sockets.quic", &quicv3.QuicDownstreamTransport{
 			DownstreamTlsContext: c.tlsContext("h3"),
 			EnableEarlyData:      wrapperspb.Bool(false), // an attacker can replay early data

@@ -112,7 +112,11 @@ func (s Scope) Resource() (*resource.Resource, error) {
 		return nil, withOrigin(s.Origin, within("scope "+s.name(), err))
 	}
 	if len(s.MisdirectedHosts) > 0 {
-		config.VirtualHosts = append(config.VirtualHosts, s.misdirected())
+		elsewhere, err := s.misdirected()
+		if err != nil {
+			return nil, withOrigin(s.Origin, within("scope "+s.name(), err))
+		}
+		config.VirtualHosts = append(config.VirtualHosts, elsewhere)
 	}
 	return encode(s.name(), &routev3.ScopedRouteConfiguration{
 		Name:               s.name(),
@@ -150,13 +154,15 @@ const misdirectedHost = "*elsewhere"
 // misdirected returns one virtual host that responds with 421 for all hosts of other tables. Using
 // only one keeps the configuration small, because each of the n tables on a port lists the hosts of
 // the other n-1.
-func (s Scope) misdirected() *routev3.VirtualHost {
+func (s Scope) misdirected() (*routev3.VirtualHost, error) {
 	m := &routev3.VirtualHost{Name: hcm.ScopeKey(s.Table, misdirectedHost)}
 	for _, host := range s.MisdirectedHosts {
 		m.Domains = append(m.Domains, domains(host)...)
 	}
 	m.Routes = []*routev3.Route{catchAllRoute(m.GetName(), 421)}
-	return m
+	var p wire.Packer
+	hcm.Reconnect(&p, m.GetRoutes()[0])
+	return m, p.Err()
 }
 
 // catchAllRoute returns a route that responds to every request with status.

@@ -87,13 +87,7 @@ func (l Listener) addStreams(m *listenerv3.Listener) error {
 }
 
 func (s StreamChain) encode(p *wire.Packer, peers peerGroup) *listenerv3.FilterChain {
-	m := &listenerv3.FilterChain{Name: s.name() + peers.suffix, FilterChainMatch: &listenerv3.FilterChainMatch{DirectSourcePrefixRanges: wire.Ranges(peers.cidrs)}}
-	if s.TLS {
-		m.FilterChainMatch.TransportProtocol = "tls"
-	}
-	if s.Host != anyHost {
-		m.FilterChainMatch.ServerNames = []string{s.Host}
-	}
+	m := &listenerv3.FilterChain{Name: s.name() + peers.streamSuffix(), FilterChainMatch: peers.ranges()}
 	if s.Proxy == "" {
 		return m // Envoy closes the connections of a chain without filters
 	}

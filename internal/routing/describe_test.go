@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	endpointv3 "github.com/envoyproxy/go-control-plane/envoy/config/endpoint/v3"
@@ -191,6 +192,32 @@ func render(b *strings.Builder, indent string, v any) {
 	}
 }
 
+// collectChains records the transports and server names that select each filter chain.
+func collectChains(m *matchv3.Matcher, by string, into map[string][]string) {
+	if m == nil {
+		return
+	}
+	follow := func(next *matchv3.Matcher_OnMatch, by string) {
+		chain := next.GetAction().GetName()
+		into[chain] = append(into[chain], by)
+		collectChains(next.GetMatcher(), by, into)
+	}
+	follow(m.GetOnNoMatch(), by)
+	for _, peers := range m.GetMatcherList().GetMatchers() {
+		follow(peers.GetOnMatch(), by)
+	}
+	for transport, next := range m.GetMatcherTree().GetExactMatchMap().GetMap() {
+		follow(next, transport)
+	}
+	var names matchv3.ServerNameMatcher
+	if err := proto.Unmarshal(m.GetMatcherTree().GetCustomMatch().GetTypedConfig().GetValue(), &names); err != nil {
+		panic(err)
+	}
+	for _, name := range names.GetDomainMatchers() {
+		follow(name.GetOnMatch(), strings.Join(name.GetDomains(), " "))
+	}
+}
+
 func describeResource(r *resource.Resource) any {
 	decode := func(m proto.Message) {
 		if err := proto.Unmarshal(r.Payload, m); err != nil {
@@ -203,11 +230,10 @@ func describeResource(r *resource.Resource) any {
 		decode(&m)
 		address := m.GetAddress().GetSocketAddress()
 		out := []any{fmt.Sprintf("binds %s:%d", address.GetAddress(), address.GetPortValue())}
+		selected := map[string][]string{}
+		collectChains(m.GetFilterChainMatcher(), "all", selected)
 		for _, c := range m.GetFilterChains() {
-			by := "plain"
-			if match := c.GetFilterChainMatch(); match != nil {
-				by = fmt.Sprintf("%s %v", match.GetTransportProtocol(), match.GetServerNames())
-			}
+			by := fmt.Sprint(slices.Compact(slices.Sorted(slices.Values(selected[c.GetName()]))))
 			for _, r := range c.GetFilterChainMatch().GetDirectSourcePrefixRanges() {
 				by += fmt.Sprintf(" of %s/%d", r.GetAddressPrefix(), r.GetPrefixLen().GetValue())
 			}

@@ -29,11 +29,11 @@ const (
 
 // Config configures Run.
 type Config struct {
-	Pods     coreclient.PodInterface // of the release namespace; needs list and delete
+	Pods     coreclient.PodInterface // in the release namespace; needs list and delete
 	Location string                  // describes that namespace in errors
 	Node     string                  // empty for all nodes
 	Apply    bool                    // false for a dry run
-	Timeout  time.Duration           // of the wait for the pods
+	Timeout  time.Duration           // limits the wait for the pods
 	Out      io.Writer
 }
 

@@ -38,7 +38,7 @@ const (
 
 // Config configures a Reconciler. All fields but Restored and Log are required.
 type Config struct {
-	Pods     coreclient.PodInterface // of the agents' namespace; needs list, watch, patch and delete
+	Pods     coreclient.PodInterface // in the agents' namespace; needs list, watch, patch and delete
 	Agents   string                  // label selector for agent pods
 	Restored relist.Trigger
 	Log      *slog.Logger

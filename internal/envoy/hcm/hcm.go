@@ -160,7 +160,11 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	p.Check(err)
 	use(stage.FilterName, policies)
 	lone := httpFilter(&p, stage.LoneFilterName, stage.LoneFilter())
-	filters = append(filters, optional(&p, lone, httpFilter(&p, SessionFilter, &sessionv3.StatefulSession{}))...)
+	last := []*hcmv3.HttpFilter{lone, httpFilter(&p, SessionFilter, &sessionv3.StatefulSession{})}
+	if !c.Certificates.Plain {
+		last = append(last, reconnect(&p))
+	}
+	filters = append(filters, optional(&p, last...)...)
 	retry, err := retryIdempotent()
 	p.Check(err)
 	use(retryFilter, retry)

@@ -132,7 +132,7 @@ func (p Pod) selectStream(b *builder, rules []*rule, in callInputs) *matchv3.Mat
 		}
 	}
 	m := matcherList(rules...)
-	m.OnNoMatch = useChain(b, others)
+	m.OnNoMatch = b.UseChain(others)
 	return m
 }
 

@@ -15,7 +15,6 @@ import (
 	httpinspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/http_inspector/v3"
 	sniv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/sni_dynamic_forward_proxy/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
-	ipv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/input_matchers/ip/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -207,7 +206,7 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 		others = auditChain(e.Egress.Audit)
 	}
 	m := matcherList(slices.Concat(rules, []*rule{b.rule(e.isHTTP(), httpChain)}, bySNI, []*rule{b.rule(e.hasSNI(regex(`\C+`)), others)}, byAddress)...)
-	m.OnNoMatch = useChain(b, others)
+	m.OnNoMatch = b.UseChain(others)
 	return m
 }
 
@@ -251,9 +250,5 @@ func (e egressListener) isTo(ranges ...netip.Prefix) *predicate {
 	if ranges = slices.DeleteFunc(ranges, func(r netip.Prefix) bool { return r.Addr().Is6() && !e.hasIPv6() }); len(ranges) == 0 {
 		return matches(in, exact(noChain))
 	}
-	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-		Input: in, Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_CustomMatch{
-			CustomMatch: e.b.MatcherExtension("ranges", &ipv3.Ip{StatPrefix: egressOther, CidrRanges: wire.Ranges(ranges)}),
-		},
-	}}}
+	return e.b.InRanges(in, ranges, egressOther)
 }

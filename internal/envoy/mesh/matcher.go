@@ -7,8 +7,6 @@ import (
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
-	"google.golang.org/protobuf/types/known/anypb"
-	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
 type (
@@ -69,14 +67,8 @@ func regex(pattern string) *matchv3.StringMatcher {
 	}}}
 }
 
-func useChain(b *builder, chain string) *matchv3.Matcher_OnMatch {
-	name, err := anypb.New(wrapperspb.String(chain))
-	b.Check(err)
-	return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: &xdscorev3.TypedExtensionConfig{Name: chain, TypedConfig: name}}}
-}
-
 func (b *builder) rule(when *predicate, chain string) *rule {
-	return &rule{Predicate: when, OnMatch: useChain(b, chain)}
+	return &rule{Predicate: when, OnMatch: b.UseChain(chain)}
 }
 
 func not(p *predicate) *predicate {

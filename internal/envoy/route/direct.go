@@ -5,6 +5,7 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -26,13 +27,19 @@ func (d Direct) Validate() error {
 }
 
 // encode uses a format for the body, because a plain one above 4 KiB would need a setting for the whole scope.
-func (d Direct) encode(m *routev3.Route) {
+func (d Direct) encode(m *routev3.Route) error {
 	action := Respond(d.Status)
-	if m.Action = action; d.Body != "" {
+	m.Action = action
+	if d.Body != "" {
 		action.DirectResponse.BodyFormat = &corev3.SubstitutionFormatString{
 			Format: &corev3.SubstitutionFormatString_TextFormatSource{TextFormatSource: wire.Text(literal(d.Body))},
 		}
 	}
+	var p wire.Packer
+	if d.Status == 421 {
+		hcm.Reconnect(&p, m)
+	}
+	return p.Err()
 }
 
 // headers returns the header changes that precede those of the rule.

@@ -163,7 +163,10 @@ func (s share) requestRoutes(vhost Host) ([]*routev3.Route, error) {
 	if s.Redirect != nil {
 		local = s.redirects(vhost, method)
 	} else if s.Direct != nil {
-		s.Direct.encode(local[0])
+		err := s.Direct.encode(local[0])
+		if err != nil {
+			return nil, err
+		}
 		s.Response = s.Direct.headers().then(s.Response)
 	}
 	for _, m := range local {

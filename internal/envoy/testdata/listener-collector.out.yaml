@@ -6,6 +6,13 @@ address:
 connection_balance_config:
   exact_balance: {}
 enable_reuse_port: false
+filter_chain_matcher:
+  on_no_match:
+    action:
+      name: shop/web/80
+      typed_config:
+        '@type': type.googleapis.com/google.protobuf.StringValue
+        value: shop/web/80
 filter_chains:
 - filters:
   - name: envoy.filters.network.http_connection_manager

@@ -6,6 +6,95 @@ address:
 connection_balance_config:
   exact_balance: {}
 enable_reuse_port: false
+filter_chain_matcher:
+  matcher_list:
+    matchers:
+    - on_match:
+        matcher:
+          matcher_tree:
+            exact_match_map:
+              map:
+                tls:
+                  matcher:
+                    matcher_tree:
+                      custom_match:
+                        name: server-names
+                        typed_config:
+                          '@type': type.googleapis.com/xds.type.matcher.v3.ServerNameMatcher
+                          domain_matchers:
+                          - domains:
+                            - shop.example
+                            on_match:
+                              action:
+                                name: shop/web/https|shop.example,shop/any
+                                typed_config:
+                                  '@type': type.googleapis.com/google.protobuf.StringValue
+                                  value: shop/web/https|shop.example,shop/any
+                      input:
+                        name: server-name
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.ServerNameInput
+                    on_no_match:
+                      action:
+                        name: shop/web/any|shop/any
+                        typed_config:
+                          '@type': type.googleapis.com/google.protobuf.StringValue
+                          value: shop/web/any|shop/any
+            input:
+              name: transport
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.TransportProtocolInput
+      predicate:
+        single_predicate:
+          custom_match:
+            name: ranges
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.matching.input_matchers.ip.v3.Ip
+              cidr_ranges:
+              - address_prefix: 10.0.0.0
+                prefix_len: 8
+              - address_prefix: 'fd00::'
+                prefix_len: 64
+              stat_prefix: peers
+          input:
+            name: peer
+            typed_config:
+              '@type': type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.DirectSourceIPInput
+  on_no_match:
+    matcher:
+      matcher_tree:
+        exact_match_map:
+          map:
+            tls:
+              matcher:
+                matcher_tree:
+                  custom_match:
+                    name: server-names
+                    typed_config:
+                      '@type': type.googleapis.com/xds.type.matcher.v3.ServerNameMatcher
+                      domain_matchers:
+                      - domains:
+                        - shop.example
+                        on_match:
+                          action:
+                            name: shop/web/https|shop.example,shop/any|direct
+                            typed_config:
+                              '@type': type.googleapis.com/google.protobuf.StringValue
+                              value: shop/web/https|shop.example,shop/any|direct
+                  input:
+                    name: server-name
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.ServerNameInput
+                on_no_match:
+                  action:
+                    name: shop/web/any|shop/any|direct
+                    typed_config:
+                      '@type': type.googleapis.com/google.protobuf.StringValue
+                      value: shop/web/any|shop/any|direct
+        input:
+          name: transport
+          typed_config:
+            '@type': type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.TransportProtocolInput
 filter_chains:
 - filter_chain_match:
     direct_source_prefix_ranges:
@@ -13,7 +102,6 @@ filter_chains:
       prefix_len: 8
     - address_prefix: 'fd00::'
       prefix_len: 64
-    transport_protocol: tls
   filters:
   - name: envoy.filters.network.http_connection_manager
     typed_config:
@@ -446,6 +534,10 @@ filter_chains:
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - disabled: true
+        name: aether.reconnect
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -457,6 +549,9 @@ filter_chains:
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+            - name: aether.reconnect
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -588,7 +683,7 @@ filter_chains:
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true
-  name: shop/web/any
+  name: shop/web/any|shop/any
   transport_socket:
     name: envoy.transport_sockets.tls
     typed_config:
@@ -631,9 +726,7 @@ filter_chains:
             resource_api_version: V3
       require_client_certificate: true
   transport_socket_connect_timeout: 10s
-- filter_chain_match:
-    transport_protocol: tls
-  filters:
+- filters:
   - name: envoy.filters.network.http_connection_manager
     typed_config:
       '@type': type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
@@ -1065,6 +1158,10 @@ filter_chains:
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - disabled: true
+        name: aether.reconnect
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -1076,6 +1173,9 @@ filter_chains:
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+            - name: aether.reconnect
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -1208,7 +1308,7 @@ filter_chains:
       - upgrade_type: websocket
       use_remote_address: true
       xff_num_trusted_hops: 1
-  name: shop/web/any|direct
+  name: shop/web/any|shop/any|direct
   transport_socket:
     name: envoy.transport_sockets.tls
     typed_config:
@@ -1257,9 +1357,6 @@ filter_chains:
       prefix_len: 8
     - address_prefix: 'fd00::'
       prefix_len: 64
-    server_names:
-    - shop.example
-    transport_protocol: tls
   filters:
   - name: envoy.filters.network.http_connection_manager
     typed_config:
@@ -1692,6 +1789,10 @@ filter_chains:
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - disabled: true
+        name: aether.reconnect
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -1703,6 +1804,9 @@ filter_chains:
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+            - name: aether.reconnect
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -1834,7 +1938,7 @@ filter_chains:
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true
-  name: shop/web/https
+  name: shop/web/https|shop.example,shop/any
   transport_socket:
     name: envoy.transport_sockets.tls
     typed_config:
@@ -1880,11 +1984,7 @@ filter_chains:
           tls_minimum_protocol_version: TLSv1_2
       require_client_certificate: false
   transport_socket_connect_timeout: 10s
-- filter_chain_match:
-    server_names:
-    - shop.example
-    transport_protocol: tls
-  filters:
+- filters:
   - name: envoy.filters.network.http_connection_manager
     typed_config:
       '@type': type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
@@ -2316,6 +2416,10 @@ filter_chains:
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - disabled: true
+        name: aether.reconnect
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -2327,6 +2431,9 @@ filter_chains:
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+            - name: aether.reconnect
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -2459,7 +2566,7 @@ filter_chains:
       - upgrade_type: websocket
       use_remote_address: true
       xff_num_trusted_hops: 1
-  name: shop/web/https|direct
+  name: shop/web/https|shop.example,shop/any|direct
   transport_socket:
     name: envoy.transport_sockets.tls
     typed_config:

@@ -6,10 +6,50 @@ address:
 connection_balance_config:
   exact_balance: {}
 enable_reuse_port: false
+filter_chain_matcher:
+  matcher_tree:
+    exact_match_map:
+      map:
+        tls:
+          matcher:
+            matcher_tree:
+              custom_match:
+                name: server-names
+                typed_config:
+                  '@type': type.googleapis.com/xds.type.matcher.v3.ServerNameMatcher
+                  domain_matchers:
+                  - domains:
+                    - '*.shop.example'
+                    on_match:
+                      action:
+                        name: shop/web/https|shop.example,*.shop.example,shop/ecdsa,shop/rsa
+                        typed_config:
+                          '@type': type.googleapis.com/google.protobuf.StringValue
+                          value: shop/web/https|shop.example,*.shop.example,shop/ecdsa,shop/rsa
+                  - domains:
+                    - shop.example
+                    on_match:
+                      action:
+                        name: shop/web/https|shop.example,*.shop.example,shop/ecdsa,shop/rsa
+                        typed_config:
+                          '@type': type.googleapis.com/google.protobuf.StringValue
+                          value: shop/web/https|shop.example,*.shop.example,shop/ecdsa,shop/rsa
+              input:
+                name: server-name
+                typed_config:
+                  '@type': type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.ServerNameInput
+            on_no_match:
+              action:
+                name: shop/web/any|shop/any
+                typed_config:
+                  '@type': type.googleapis.com/google.protobuf.StringValue
+                  value: shop/web/any|shop/any
+    input:
+      name: transport
+      typed_config:
+        '@type': type.googleapis.com/envoy.extensions.matching.common_inputs.network.v3.TransportProtocolInput
 filter_chains:
-- filter_chain_match:
-    transport_protocol: tls
-  filters:
+- filters:
   - name: envoy.filters.network.http_connection_manager
     typed_config:
       '@type': type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
@@ -437,6 +477,10 @@ filter_chains:
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - disabled: true
+        name: aether.reconnect
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -448,6 +492,9 @@ filter_chains:
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+            - name: aether.reconnect
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -579,7 +626,7 @@ filter_chains:
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true
-  name: shop/web/any
+  name: shop/web/any|shop/any
   transport_socket:
     name: envoy.transport_sockets.tls
     typed_config:
@@ -598,12 +645,7 @@ filter_chains:
           tls_maximum_protocol_version: TLSv1_3
           tls_minimum_protocol_version: TLSv1_2
   transport_socket_connect_timeout: 10s
-- filter_chain_match:
-    server_names:
-    - shop.example
-    - '*.shop.example'
-    transport_protocol: tls
-  filters:
+- filters:
   - name: envoy.filters.network.http_connection_manager
     typed_config:
       '@type': type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
@@ -1031,6 +1073,10 @@ filter_chains:
         name: aether.session
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+      - disabled: true
+        name: aether.reconnect
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
@@ -1042,6 +1088,9 @@ filter_chains:
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
+            - name: aether.reconnect
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -1173,7 +1222,7 @@ filter_chains:
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true
-  name: shop/web/https
+  name: shop/web/https|shop.example,*.shop.example,shop/ecdsa,shop/rsa
   transport_socket:
     name: envoy.transport_sockets.tls
     typed_config:

@@ -44,3 +44,17 @@ route_configuration:
       match:
         prefix: ""
       name: shop/web/https|*elsewhere|421
+      typed_per_filter_config:
+        aether.reconnect:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.LuaPerRoute
+          shared_vm_id: aether.reconnect
+          source_code:
+            inline_string: |
+              function envoy_on_request(handle)
+                local host = (handle:headers():get(":authority") or ""):match("^[^:]*"):lower()
+                local info = handle:streamInfo()
+                local name = info:requestedServerName()
+                if host == name or host == name .. "." then
+                  info:drainConnectionUponCompletion()
+                end
+              end

@@ -20,23 +20,14 @@ func ParseRange(cidr string) (netip.Prefix, error) {
 	return r.Masked(), err
 }
 
-// Prefixes parses validated CIDRs for a filter chain match. It drops duplicates, which Envoy rejects. It splits a
-// range of all addresses in two, because that would tie with a filter chain that has no ranges.
+// Prefixes parses validated CIDRs, and drops duplicates.
 func Prefixes(cidrs []string) []netip.Prefix {
 	var list []netip.Prefix
 	for _, cidr := range cidrs {
 		p, err := ParseRange(cidr)
-		if err != nil {
-			continue
+		if err == nil && !slices.Contains(list, p) {
+			list = append(list, p)
 		}
-		parts := []netip.Prefix{p}
-		switch {
-		case p.Bits() == 0 && p.Addr().Is4():
-			parts = Prefixes([]string{"0.0.0.0/1", "128.0.0.0/1"})
-		case p.Bits() == 0:
-			parts = Prefixes([]string{"::/1", "8000::/1"})
-		}
-		list = append(list, slices.DeleteFunc(parts, func(p netip.Prefix) bool { return slices.Contains(list, p) })...)
 	}
 	return list
 }

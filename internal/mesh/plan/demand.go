@@ -24,7 +24,7 @@ const maxOversize = 4
 type demand struct {
 	// requested holds cluster names. It never shrinks, because Envoy requests each name only once.
 	requested    map[string]bool
-	sizes        map[unit]int64 // of the Services and peers that have clusters to preload
+	sizes        map[unit]int64 // bytes for each Service or peer that has clusters to preload
 	preloaded    map[unit]bool  // those whose clusters Envoy gets in advance
 	total, spent int64          // the sum of all sizes, and of the preloaded ones
 }

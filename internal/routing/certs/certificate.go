@@ -20,7 +20,8 @@ import (
 type Certificate struct {
 	Resource *resource.Resource // nil if there is no usable certificate
 	DNSNames []string           // the leaf certificate's DNS names, in lower case
-	Problem  string             // why the certificate is unusable or out of date, if it is
+	Key      x509.PublicKeyAlgorithm
+	Problem  string // why the certificate is unusable or out of date, if it is
 }
 
 // WithRejection records why the Secret's newest version was rejected. An empty reason changes nothing.
@@ -60,18 +61,20 @@ func ReadAnyType(n key.Name, s *corev1.Secret) Certificate {
 	if err != nil {
 		return Certificate{Problem: err.Error()}
 	}
-	return Certificate{Resource: r, DNSNames: dnsNames(s.Data[corev1.TLSCertKey])}
+	leaf := leafOf(s.Data[corev1.TLSCertKey])
+	c := Certificate{Resource: r, Key: leaf.PublicKeyAlgorithm}
+	for _, name := range leaf.DNSNames {
+		c.DNSNames = append(c.DNSNames, strings.ToLower(name))
+	}
+	return c
 }
 
-// dnsNames returns the DNS names of the first certificate of a valid chain, in lower case.
-func dnsNames(chain []byte) (names []string) {
+// leafOf returns the first certificate of a valid chain.
+func leafOf(chain []byte) *x509.Certificate {
 	for block, rest := pem.Decode(chain); block != nil; block, rest = pem.Decode(rest) {
 		if leaf, err := x509.ParseCertificate(block.Bytes); err == nil {
-			for _, name := range leaf.DNSNames {
-				names = append(names, strings.ToLower(name))
-			}
-			break
+			return leaf
 		}
 	}
-	return names
+	return &x509.Certificate{}
 }

@@ -1,6 +1,8 @@
 package certs
 
 import (
+	"crypto/x509"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,57 +14,48 @@ import (
 type Candidate struct {
 	Secret   string   // SDS name
 	DNSNames []string // in lower case
+	Key      x509.PublicKeyAlgorithm
 }
 
 // Select arranges a listener's certificates so that the first one offered for a server name covers
-// that name; see [envoy.CertificateGroup]. It returns the certificates of the listener's own filter chain, starting
-// with those that cover its hostname, and at most one group per certificate. serves reports whether a name belongs to
-// the listener.
+// that name; see [envoy.CertificateGroup]. It returns the default certificates, and groups for the names that need
+// others. serves reports whether a name belongs to the listener.
 //
-// A certificate for other names only adds a group, so the connections of the existing names are not drained.
+// A name is offered only the certificates that Envoy could choose for it, so no other one drains its connections.
 func Select(list []Candidate, host string, serves func(name string) bool) (secrets []string, groups []envoy.CertificateGroup) {
 	if len(list) == 0 {
 		return nil, nil
 	}
 	byName := indexNames(list)
-	secrets = appendNew(nil, append(byName.covering(host), list[0].Secret)...)
-	preferred := secrets[0]
-	grouped := map[string]bool{}
-	for _, c := range list {
-		var g envoy.CertificateGroup
-		for _, name := range slices.Compact(slices.Sorted(slices.Values(c.DNSNames))) {
-			if c.Secret == preferred {
-				secrets = appendNew(secrets, byName[name]...)
-			}
-			ownChainSuits := c.Secret == preferred && !byName.underWildcard(name, preferred)
-			if !ownChainSuits && name != host && byName[name][0] == c.Secret && hostname.Valid(name) && serves(name) {
-				g.SNI = append(g.SNI, name)
-				g.Secrets = appendNew(g.Secrets, byName.covering(name)...)
-			}
-		}
-		for _, secret := range g.Secrets {
-			grouped[secret] = true
-		}
-		if len(g.SNI) > 0 {
-			groups = append(groups, g)
-		}
-	}
-	for _, c := range list {
-		if !grouped[c.Secret] { // Envoy may know a name for it, such as its common name
-			secrets = appendNew(secrets, c.Secret)
+	secrets = byName.defaults(list, host)
+	needsOthers := func(name string) bool { return len(byName[name]) > 0 && !slices.Equal(byName.covering(name), secrets) }
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		// The group of a wildcard would attract a name that has none.
+		needsGroup := slices.ContainsFunc(hostname.Patterns(name), needsOthers)
+		if name != host && needsGroup && hostname.Valid(name) && serves(name) {
+			groups = addToGroup(groups, name, byName.covering(name))
 		}
 	}
 	return secrets, groups
 }
 
-// nameIndex holds the Secrets that have each DNS name, in the listener's order.
-type nameIndex map[string][]string
+func addToGroup(groups []envoy.CertificateGroup, name string, secrets []string) []envoy.CertificateGroup {
+	i := slices.IndexFunc(groups, func(g envoy.CertificateGroup) bool { return slices.Equal(g.Secrets, secrets) })
+	if i < 0 {
+		return append(groups, envoy.CertificateGroup{SNI: []string{name}, Secrets: secrets})
+	}
+	groups[i].SNI = append(groups[i].SNI, name)
+	return groups
+}
+
+// nameIndex holds the certificates that have each DNS name, in the listener's order.
+type nameIndex map[string][]Candidate
 
 func indexNames(list []Candidate) nameIndex {
 	index := nameIndex{}
 	for _, c := range list {
 		for _, name := range c.DNSNames {
-			index[name] = appendNew(index[name], c.Secret)
+			index[name] = append(index[name], c)
 		}
 	}
 	return index
@@ -71,24 +64,46 @@ func indexNames(list []Candidate) nameIndex {
 // covering returns the Secrets for a name. Like Envoy, it prefers an exact name to a wildcard.
 func (x nameIndex) covering(name string) []string {
 	_, parent, _ := strings.Cut(name, ".")
-	return slices.Concat(x[name], x["*."+parent])
+	return firstOfEachKey(slices.Concat(x[name], x["*."+parent]))
 }
 
-// underWildcard reports whether the group of another Secret could attract the connections for a name.
-func (x nameIndex) underWildcard(name, secret string) bool {
-	return slices.ContainsFunc(hostname.Patterns(name), func(pattern string) bool {
-		return len(x[pattern]) > 0 && x[pattern][0] != secret
-	})
-}
-
-// appendNew appends the values that list does not contain yet.
-func appendNew(list []string, values ...string) []string {
-	for _, v := range values {
-		if !slices.Contains(list, v) {
-			list = append(list, v)
+// defaults returns the Secrets that cover the listener's hostname, or else the first one and its counterpart with another
+// key type. Those without a valid DNS name follow, because Envoy may know another name for them, such as the common name.
+func (x nameIndex) defaults(list []Candidate, host string) []string {
+	secrets := x.covering(host)
+	if len(secrets) == 0 {
+		related := []Candidate{list[0]}
+		for _, name := range list[0].DNSNames {
+			related = append(related, x[name]...)
+		}
+		secrets = firstOfEachKey(related)
+	}
+	for _, c := range list {
+		if !slices.ContainsFunc(c.DNSNames, hostname.Valid) {
+			secrets = appendNew(secrets, c.Secret)
 		}
 	}
-	return list
+	return secrets
+}
+
+// firstOfEachKey returns the first Secret of each key type.
+func firstOfEachKey(list []Candidate) (secrets []string) {
+	seen := map[x509.PublicKeyAlgorithm]bool{}
+	for _, c := range list {
+		if !seen[c.Key] {
+			secrets = append(secrets, c.Secret)
+		}
+		seen[c.Key] = true
+	}
+	return secrets
+}
+
+// appendNew appends a value unless list contains it.
+func appendNew(list []string, value string) []string {
+	if slices.Contains(list, value) {
+		return list
+	}
+	return append(list, value)
 }
 
 // Covering returns the certificates that have a name in common with host, or else the first one. Envoy
@@ -99,6 +114,12 @@ func Covering(list []Candidate, host string) []string {
 	if len(useful) == 0 {
 		useful = list[:min(1, len(list))]
 	}
-	secrets, _ := Select(useful, host, func(string) bool { return false })
+	secrets := indexNames(useful).covering(host)
+	if len(secrets) > 0 && !hostname.IsWildcard(host) {
+		return secrets
+	}
+	for _, c := range useful {
+		secrets = appendNew(secrets, c.Secret)
+	}
 	return secrets
 }

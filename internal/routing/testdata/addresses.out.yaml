@@ -81,10 +81,10 @@ worlds:
     Listener:
       infra/any/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/any/80 by plain"
+        - "table infra/any/80 by [all]"
       infra/ours/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/ours/81 by plain"
+        - "table infra/ours/81 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/any/80: 0

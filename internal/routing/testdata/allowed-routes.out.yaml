@@ -95,16 +95,16 @@ worlds:
     Listener:
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
       infra/web/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/web/81 by plain"
+        - "table infra/web/81 by [all]"
       infra/web/82:
         - "binds 127.0.0.1:10082"
-        - "table infra/web/82 by plain"
+        - "table infra/web/82 by [all]"
       infra/web/83:
         - "binds 127.0.0.1:10083"
-        - "table infra/web/83 by plain"
+        - "table infra/web/83 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 0

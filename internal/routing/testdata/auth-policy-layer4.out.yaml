@@ -74,10 +74,10 @@ worlds:
         - "binds 127.0.0.1:10053"
       shop/web/5432:
         - "binds 127.0.0.1:15432"
-        - "table shop/web/5432|* by  [], closes"
+        - "table shop/web/5432|* by [all], closes"
       shop/web/80:
         - "binds 127.0.0.1:10080"
-        - "table shop/web/80 by plain"
+        - "table shop/web/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.shop/web/53/udp: 0

@@ -113,13 +113,13 @@ worlds:
     Listener:
       infra/web/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/web/good by tls [a.example.com]"
-        - "table infra/web/two by tls [b.example.com]"
-        - "table infra/web/one-missing by tls [c.example.com]"
-        - "table infra/web/granted by tls [g.example.com]"
+        - "table infra/web/good|a.example.com,infra/cert by [a.example.com]"
+        - "table infra/web/two|b.example.com,infra/cert by [b.example.com]"
+        - "table infra/web/one-missing|c.example.com,infra/cert by [c.example.com]"
+        - "table infra/web/granted|g.example.com,vault/cert by [g.example.com]"
       infra/web/8443:
         - "binds 127.0.0.1:18443"
-        - "table infra/web/every-name by tls []"
+        - "table infra/web/every-name|infra/cert by [tls]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/every-name: 0

@@ -159,19 +159,19 @@ worlds:
     Listener:
       infra/anonymous/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/anonymous/80 by plain"
+        - "table infra/anonymous/80 by [all]"
       infra/broken/82:
         - "binds 127.0.0.1:10082"
-        - "table infra/broken/82 by plain"
+        - "table infra/broken/82 by [all]"
       infra/granted/84:
         - "binds 127.0.0.1:10084"
-        - "table infra/granted/84 by plain"
+        - "table infra/granted/84 by [all]"
       infra/known/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/known/81 by plain"
+        - "table infra/known/81 by [all]"
       infra/not-granted/83:
         - "binds 127.0.0.1:10083"
-        - "table infra/not-granted/83 by plain"
+        - "table infra/not-granted/83 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/anonymous/80: 0

@@ -46,8 +46,8 @@ worlds:
     Listener:
       infra/own/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/own/https by tls [*.example.com]"
-        - "table infra/own/https|clients|a.example.com by tls [a.example.com], clients by infra/own/443/clients/a.example.com, required true"
+        - "table infra/own/https|*.example.com,infra/cert by [*.example.com]"
+        - "table infra/own/https|*.example.com,infra/cert|clients|a.example.com by [a.example.com], clients by infra/own/443/clients/a.example.com, required true"
     Runtime:
       aether:
         aether.access_log.enabled.infra/own/https: 0

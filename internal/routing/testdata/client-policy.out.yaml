@@ -67,18 +67,18 @@ worlds:
     Listener:
       infra/by-class/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/by-class/https by tls [] of 10.0.0.0/8, from TLSv1_3"
+        - "table infra/by-class/https|infra/cert by [tls] of 10.0.0.0/8, from TLSv1_3"
       infra/by-class/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/by-class/80 by  [] of 10.0.0.0/8"
+        - "table infra/by-class/80 by [all] of 10.0.0.0/8"
       infra/by-its-own/444:
         - "binds 127.0.0.1:10444"
-        - "table infra/by-its-own/https by tls [] of 10.0.0.0/8, from TLSv1_3"
-        - "table infra/by-its-own/https|direct by tls [], from TLSv1_3"
+        - "table infra/by-its-own/https|infra/cert by [tls] of 10.0.0.0/8, from TLSv1_3"
+        - "table infra/by-its-own/https|infra/cert|direct by [tls], from TLSv1_3"
       infra/by-its-own/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/by-its-own/81 by  [] of 10.0.0.0/8"
-        - "table infra/by-its-own/81|direct by plain"
+        - "table infra/by-its-own/81 by [all] of 10.0.0.0/8"
+        - "table infra/by-its-own/81|direct by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/by-class/80: 0

@@ -116,23 +116,23 @@ worlds:
     Listener:
       infra/web/1443:
         - "binds 127.0.0.1:11443"
-        - "table infra/web/fallback by tls [], clients by infra/web/1443/clients, required false, ACCEPT_UNTRUSTED"
+        - "table infra/web/fallback|infra/cert by [tls], clients by infra/web/1443/clients, required false, ACCEPT_UNTRUSTED"
       infra/web/2443:
         - "binds 127.0.0.1:12443"
-        - "table infra/web/none by tls []"
+        - "table infra/web/none|infra/cert by [tls]"
       infra/web/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/web/default by tls [a.example.com], clients by infra/web/443/clients, required true"
-        - "table infra/web/default-too by tls [b.example.com], clients by infra/web/443/clients, required true"
+        - "table infra/web/default|a.example.com,infra/cert by [a.example.com], clients by infra/web/443/clients, required true"
+        - "table infra/web/default-too|b.example.com,infra/cert by [b.example.com], clients by infra/web/443/clients, required true"
       infra/web/6443:
         - "binds 127.0.0.1:16443"
-        - "table infra/web/granted by tls [], clients by infra/web/6443/clients, required true"
+        - "table infra/web/granted|infra/cert by [tls], clients by infra/web/6443/clients, required true"
       infra/web/7443:
         - "binds 127.0.0.1:17443"
-        - "table infra/web/one-of-two by tls [], clients by infra/web/7443/clients, required true"
+        - "table infra/web/one-of-two|infra/cert by [tls], clients by infra/web/7443/clients, required true"
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 0

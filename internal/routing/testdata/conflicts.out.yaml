@@ -106,10 +106,10 @@ worlds:
     Listener:
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
       infra/web/8080:
         - "binds 127.0.0.1:18080"
-        - "table infra/web/8080 by plain"
+        - "table infra/web/8080 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 0

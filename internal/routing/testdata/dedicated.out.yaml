@@ -125,7 +125,7 @@ worlds:
     Listener:
       infra/a/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/a/80 by plain"
+        - "table infra/a/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/a/80: 0
@@ -142,10 +142,10 @@ worlds:
     Listener:
       infra/own/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/own/https by tls []"
+        - "table infra/own/https|infra/cert by [tls]"
       infra/own/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/own/80 by plain"
+        - "table infra/own/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/own/80: 0
@@ -172,10 +172,10 @@ worlds:
     Listener:
       infra/web/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/web/https by tls []"
+        - "table infra/web/https|infra/cert by [tls]"
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 0

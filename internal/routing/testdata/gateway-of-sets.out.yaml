@@ -215,16 +215,16 @@ worlds:
     Listener:
       infra/oldest/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/oldest/80 by plain"
+        - "table infra/oldest/80 by [all]"
       infra/unresolved/83:
         - "binds 127.0.0.1:10083"
-        - "table infra/unresolved/83 by plain"
+        - "table infra/unresolved/83 by [all]"
       infra/unsupported/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/unsupported/81 by plain"
+        - "table infra/unsupported/81 by [all]"
       infra/without-its-port/82:
         - "binds 127.0.0.1:10082"
-        - "table infra/without-its-port/82 by plain"
+        - "table infra/without-its-port/82 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/oldest/80: 0

@@ -67,10 +67,10 @@ worlds:
     Listener:
       shop/web/80:
         - "binds 127.0.0.1:10080"
-        - "table shop/web/80 by plain"
+        - "table shop/web/80 by [all]"
       shop/web/81:
         - "binds 127.0.0.1:10081"
-        - "table shop/web/81 by plain"
+        - "table shop/web/81 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.shop/web/80: 0

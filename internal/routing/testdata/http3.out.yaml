@@ -107,19 +107,19 @@ worlds:
     Listener:
       infra/direct/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/direct/https by tls []"
+        - "table infra/direct/https|infra/cert by [tls]"
       infra/direct/443/quic:
         - "binds 127.0.0.1:10443"
-        - "table infra/direct/https by  [], QUIC"
+        - "table infra/direct/https|infra/cert by [all], QUIC"
       infra/direct/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/direct/80 by plain"
+        - "table infra/direct/80 by [all]"
       infra/proxied/444:
         - "binds 127.0.0.1:10444"
-        - "table infra/proxied/https by tls []"
+        - "table infra/proxied/https|infra/cert by [tls]"
       infra/taken/445:
         - "binds 127.0.0.1:10445"
-        - "table infra/taken/https by tls []"
+        - "table infra/taken/https|infra/cert by [tls]"
       infra/taken/445/udp:
         - "binds 127.0.0.1:10445"
     Runtime:

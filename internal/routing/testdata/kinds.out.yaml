@@ -119,22 +119,22 @@ worlds:
     Listener:
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
       infra/web/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/web/81 by plain"
+        - "table infra/web/81 by [all]"
       infra/web/82:
         - "binds 127.0.0.1:10082"
-        - "table infra/web/82 by plain"
+        - "table infra/web/82 by [all]"
       infra/web/83:
         - "binds 127.0.0.1:10083"
-        - "table infra/web/83|* by  [], closes"
+        - "table infra/web/83|* by [all], closes"
       infra/web/84:
         - "binds 127.0.0.1:10084"
-        - "table infra/web/84 by plain"
+        - "table infra/web/84 by [all]"
       infra/web/85:
         - "binds 127.0.0.1:10085"
-        - "table infra/web/85 by plain"
+        - "table infra/web/85 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 0

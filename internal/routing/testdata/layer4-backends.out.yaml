@@ -125,15 +125,15 @@ worlds:
     Listener:
       shop/edge/53:
         - "binds 127.0.0.1:10053"
-        - "table shop/edge/53|* by  [], forwards to shop/edge/53|TCPRoute/shop/weights"
+        - "table shop/edge/53|* by [all], forwards to shop/edge/53|TCPRoute/shop/weights"
       shop/edge/53/udp:
         - "binds 127.0.0.1:10053"
       shop/edge/54:
         - "binds 127.0.0.1:10054"
-        - "table shop/edge/54|* by  [], forwards to shop/edge/54|TCPRoute/shop/zero"
+        - "table shop/edge/54|* by [all], forwards to shop/edge/54|TCPRoute/shop/zero"
       shop/edge/55:
         - "binds 127.0.0.1:10055"
-        - "table shop/edge/55|* by  [], forwards to shop/edge/55|TCPRoute/shop/two-rules"
+        - "table shop/edge/55|* by [all], forwards to shop/edge/55|TCPRoute/shop/two-rules"
       shop/edge/56/udp:
         - "binds 127.0.0.1:10056"
     Runtime:

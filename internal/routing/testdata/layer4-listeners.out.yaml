@@ -165,15 +165,15 @@ worlds:
     Listener:
       shop/edge/443:
         - "binds 127.0.0.1:10443"
-        - "table shop/edge/https by tls [www.example.com]"
-        - "table shop/edge/no-certificate|db.example.com by tls [db.example.com], closes"
-        - "table shop/edge/tls|* by tls [], closes"
-        - "table shop/edge/shop/more/tls|set.example.com by tls [set.example.com], closes"
+        - "table shop/edge/https|www.example.com,shop/cert by [www.example.com]"
+        - "table shop/edge/no-certificate|db.example.com by [db.example.com], closes"
+        - "table shop/edge/tls|* by [tls], closes"
+        - "table shop/edge/shop/more/tls|set.example.com by [set.example.com], closes"
       shop/edge/443/udp:
         - "binds 127.0.0.1:10443"
       shop/edge/53:
         - "binds 127.0.0.1:10053"
-        - "table shop/edge/53|* by  [], closes"
+        - "table shop/edge/53|* by [all], closes"
     Runtime:
       aether:
         aether.access_log.enabled.shop/edge/443/udp: 0

@@ -87,10 +87,10 @@ worlds:
     Listener:
       shop/edge/443:
         - "binds 127.0.0.1:10443"
-        - "table shop/edge/pass|*.example.com by tls [*.example.com], forwards to shop/edge/pass|TLSRoute/shop/wildcard"
-        - "table shop/edge/pass|a.example.com by tls [a.example.com], forwards to shop/edge/pass|TLSRoute/shop/both-modes"
-        - "table shop/edge/pass|b.example.com by tls [b.example.com], forwards to shop/edge/pass|TLSRoute/shop/partly-shadowed"
-        - "table shop/edge/end|end.example.com by tls [end.example.com], decrypts for shop/edge/end|TLSRoute/shop/both-modes"
+        - "table shop/edge/pass|*.example.com by [*.example.com], forwards to shop/edge/pass|TLSRoute/shop/wildcard"
+        - "table shop/edge/pass|a.example.com by [a.example.com], forwards to shop/edge/pass|TLSRoute/shop/both-modes"
+        - "table shop/edge/pass|b.example.com by [b.example.com], forwards to shop/edge/pass|TLSRoute/shop/partly-shadowed"
+        - "table shop/edge/end|end.example.com by [end.example.com], decrypts for shop/edge/end|TLSRoute/shop/both-modes"
     Runtime:
       aether:
         aether.access_log.enabled.shop/edge/end: 0

@@ -237,16 +237,16 @@ worlds:
     Listener:
       infra/web/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/web/https by tls [gw.example.com]"
-        - "table infra/web/red/older/https by tls [older.example.com], discovers its manager"
-        - "table infra/web/red-too/younger/wild by tls [*.example.com], discovers its manager"
-        - "table infra/web/red/by-its-own-grant/https by tls [b.vault], discovers its manager"
+        - "table infra/web/https|gw.example.com,infra/cert by [gw.example.com]"
+        - "table infra/web/red/older/https|older.example.com,red/cert by [older.example.com], discovers its manager"
+        - "table infra/web/red-too/younger/wild|*.example.com,red-too/cert by [*.example.com], discovers its manager"
+        - "table infra/web/red/by-its-own-grant/https|b.vault,vault/for-sets by [b.vault], discovers its manager"
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
       infra/web/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/web/81 by plain"
+        - "table infra/web/81 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 0

@@ -78,13 +78,13 @@ worlds:
     Listener:
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
       inherits/web/82:
         - "binds 127.0.0.1:10082"
-        - "table inherits/web/82 by plain"
+        - "table inherits/web/82 by [all]"
       quiet/web/81:
         - "binds 127.0.0.1:10081"
-        - "table quiet/web/81 by plain"
+        - "table quiet/web/81 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 100

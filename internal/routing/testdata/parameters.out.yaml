@@ -105,7 +105,7 @@ worlds:
     Listener:
       infra/inherits/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/inherits/80 by plain"
+        - "table infra/inherits/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/inherits/80: 0
@@ -116,7 +116,7 @@ worlds:
     Listener:
       infra/overrides/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/overrides/81 by plain"
+        - "table infra/overrides/81 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/overrides/81: 0

@@ -80,13 +80,13 @@ worlds:
     Listener:
       infra/second/90:
         - "binds 127.0.0.1:10090"
-        - "table infra/second/90 by plain"
+        - "table infra/second/90 by [all]"
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
       infra/web/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/web/81 by plain"
+        - "table infra/web/81 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/second/90: 0

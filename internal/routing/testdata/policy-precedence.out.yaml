@@ -79,7 +79,7 @@ worlds:
     Listener:
       edge/web/80:
         - "binds 127.0.0.1:10080"
-        - "table edge/web/80 by plain"
+        - "table edge/web/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.edge/web/80: 0

@@ -112,16 +112,16 @@ worlds:
     Listener:
       infra/oldest/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/oldest/80 by plain"
+        - "table infra/oldest/80 by [all]"
       infra/oldest/9091:
         - "binds 127.0.0.1:19091"
-        - "table infra/oldest/9091 by plain"
+        - "table infra/oldest/9091 by [all]"
       infra/oldest/9092:
         - "binds 127.0.0.1:19092"
-        - "table infra/oldest/9092 by plain"
+        - "table infra/oldest/9092 by [all]"
       infra/younger/9090:
         - "binds 127.0.0.1:19090"
-        - "table infra/younger/9090 by plain"
+        - "table infra/younger/9090 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/oldest/80: 0

@@ -90,10 +90,10 @@ worlds:
     Listener:
       infra/a-younger/81:
         - "binds 127.0.0.1:10081"
-        - "table infra/a-younger/81 by plain"
+        - "table infra/a-younger/81 by [all]"
       infra/b-older/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/b-older/80 by plain"
+        - "table infra/b-older/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/a-younger/81: 0

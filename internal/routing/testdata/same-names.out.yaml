@@ -120,12 +120,12 @@ worlds:
     Listener:
       infra/web/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/web/main by tls [a.example.com]"
-        - "table infra/web/infra/web/main by tls [b.example.com], discovers its manager"
-        - "table infra/web/infra/another/main by tls [c.example.com], discovers its manager"
+        - "table infra/web/main|a.example.com,infra/one by [a.example.com]"
+        - "table infra/web/infra/web/main|b.example.com,infra/two by [b.example.com], discovers its manager"
+        - "table infra/web/infra/another/main|c.example.com,infra/one by [c.example.com], discovers its manager"
       infra/web/80:
         - "binds 127.0.0.1:10080"
-        - "table infra/web/80 by plain"
+        - "table infra/web/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/web/80: 0

@@ -78,12 +78,12 @@ worlds:
     Listener:
       infra/clients/8080:
         - "binds 127.0.0.1:18080"
-        - "table infra/clients/8080 by plain"
+        - "table infra/clients/8080 by [all]"
       infra/web/443:
         - "binds 127.0.0.1:10443"
-        - "table infra/web/a by tls [foo.example.com]"
-        - "table infra/web/b by tls [foo.example.org]"
-        - "table infra/web/c by tls [*.example.com]"
+        - "table infra/web/a|foo.example.com,infra/cert by [foo.example.com]"
+        - "table infra/web/b|foo.example.org,infra/cert by [foo.example.org]"
+        - "table infra/web/c|*.example.com,infra/cert by [*.example.com]"
     Runtime:
       aether:
         aether.access_log.enabled.infra/clients/8080: 0

@@ -79,7 +79,7 @@ worlds:
     Listener:
       shop/web/80:
         - "binds 127.0.0.1:10080"
-        - "table shop/web/80 by plain"
+        - "table shop/web/80 by [all]"
     Runtime:
       aether:
         aether.access_log.enabled.shop/web/80: 0

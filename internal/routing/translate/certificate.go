@@ -16,7 +16,8 @@ func (tr *translator) selectCertificates(c *incremental.Node, s gateway.Section,
 
 func (tr *translator) candidates(c *incremental.Node, secrets []key.Name) (list []certs.Candidate) {
 	for _, n := range secrets {
-		list = append(list, certs.Candidate{Secret: n.String(), DNSNames: tr.credentials.Secret(c, n).DNSNames})
+		certificate := tr.credentials.Secret(c, n)
+		list = append(list, certs.Candidate{Secret: n.String(), DNSNames: certificate.DNSNames, Key: certificate.Key})
 	}
 	return list
 }

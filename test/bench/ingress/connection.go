@@ -24,7 +24,7 @@ type connection struct {
 	host   string
 	conn   net.Conn
 	reader *bufio.Reader
-	body   string // of the last response
+	body   string // the last response's body
 }
 
 func (s *Server) connect(ctx context.Context, h Host, secure bool) (*connection, error) {

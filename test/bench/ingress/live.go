@@ -13,7 +13,7 @@ import (
 // Addition holds the times that were measured for a new host.
 type Addition struct {
 	Live     time.Duration // until the host was live
-	Endpoint time.Duration // of the slowest endpoint change meanwhile; 0 if there was none
+	Endpoint time.Duration // the slowest endpoint change meanwhile; 0 if there was none
 }
 
 // Add creates the objects of a host on the idle server, and waits until the host is live. The host's Secret is created beforehand.

@@ -13,7 +13,7 @@ import (
 type Backend struct {
 	IP   string
 	Port int32
-	Body string // of every response
+	Body string // sent in every response
 	srv  *http.Server
 }
 

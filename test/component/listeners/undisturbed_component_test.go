@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -100,11 +101,7 @@ func (w *rig) hold(root *pair, host string) func() string {
 			return refused
 		}
 		defer resp.Body.Close()
-		body, _ := io.ReadAll(resp.Body)
-		if resp.StatusCode != http.StatusOK {
-			return strconv.Itoa(resp.StatusCode)
-		}
-		return string(body)
+		return answerOf(resp)
 	}
 	request()
 	return request
@@ -202,4 +199,115 @@ func TestListenerSetsServeWithoutAnyOtherHTTPListener(t *testing.T) {
 		w.remove(object.Key{Kind: object.ListenerSet, Namespace: "infra", Name: "two"})
 		w.eventually("the last host closes", refused, func() (string, error) { return two(), nil })
 	}
+}
+
+func TestAListenersOtherCertificatesKeepConnectionsOpen(t *testing.T) {
+	t.Parallel()
+	w, root := startWithoutDrainTime(t), issue(t, nil)
+	web := func(secrets ...string) string {
+		refs := strings.Join(secrets, "}, {name: ")
+		return gateway(allowSets, "  - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: "+refs+"}]}}\n")
+	}
+	secret := func(name string, hosts ...string) string { return issue(t, root, hosts...).secret("infra", name) }
+	w.apply(class, parameters("Auto", fmt.Sprintf(http3On, "")), serve(t, "a"), route("infra", "all", "name: web", "", "a"),
+		web("late", "one", "two"), secret("one", "one.example", "shared.example"), secret("two", "two.example", "moved.example"))
+	held := map[string]func() string{}
+	hold := func(host string) {
+		held["HTTPS to "+host] = w.hold(root, host)
+		quic := w.dialQUIC(443, &tls.Config{RootCAs: root.Pool(), ServerName: host})
+		held["HTTP/3 to "+host] = func() string { return quic.get(host) }
+	}
+	hold("one.example")
+	hold("two.example")
+	steps := []struct {
+		change, newHost string
+		objects         []string
+	}{
+		{"a late first certificate", "late.example", []string{secret("late", "late.example")}},
+		{"a renewal with another name", "more.example", []string{secret("two", "two.example", "moved.example", "more.example")}},
+		{"an overlapping first certificate", "new.example", []string{secret("new", "shared.example", "new.example"), web("new", "late", "one", "two")}},
+		{"a wildcard", "any.example", []string{secret("wild", "*.example"), web("new", "late", "one", "two", "wild")}},
+		{"a move to a ListenerSet", "last.test", []string{tlsSet(t, root, "moved"), secret("last", "last.test"), web("last", "new", "late", "one", "two", "wild")}},
+	}
+	for _, step := range steps {
+		w.apply(step.objects...)
+		hold(step.newHost)
+		for name, request := range held {
+			if got := request(); got != "a" {
+				t.Fatalf("%s after %s: got %s", name, step.change, got)
+			}
+		}
+	}
+}
+
+// Go's client does not retry after 421, and keeps the connection.
+func TestAClientFollowsAHostThatMoves(t *testing.T) {
+	t.Parallel()
+	for _, scopes := range []string{"Single", "PerHost"} {
+		t.Run(scopes, func(t *testing.T) {
+			t.Parallel()
+			w, root := startWithoutDrainTime(t), issue(t, nil)
+			w.apply(class, parameters(scopes, ""), serve(t, "a"), serve(t, "b"), route("infra", "all", "name: web", "", "b"),
+				gateway(allowSets, "  - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: wild}]}}\n"),
+				issue(t, root, "*.example").secret("infra", "wild"))
+			expect := func(c *pooledClient, host, want string) {
+				t.Helper()
+				w.eventually(host, want, func() (string, error) { return c.get(host) })
+			}
+			http1, http2 := w.pooled(root, "moved.example", false), w.pooled(root, "moved.example", true)
+			expect(http1, "moved.example", "b")
+			expect(http2, "moved.example", "b")
+			w.apply(tlsSet(t, root, "moved"))
+			expect(http1, "moved.example", "a")
+			expect(http2, "moved.example", "a")
+
+			other := w.pooled(root, "other.example", false)
+			expect(other, "moved.example", "421")
+			expect(other, "other.example", "b")
+			if n := other.handshakes.Load(); n != 1 {
+				t.Errorf("the client of another host made %d handshakes, want 1", n)
+			}
+		})
+	}
+}
+
+// pooledClient keeps a connection until the proxy ends it.
+type pooledClient struct {
+	*http.Transport
+	url        string
+	handshakes atomic.Int32
+}
+
+func (w *rig) pooled(root *pair, serverName string, http2 bool) *pooledClient {
+	c := &pooledClient{url: fmt.Sprintf("https://127.0.0.1:%d/", 443+w.offset)}
+	config := &tls.Config{RootCAs: root.Pool(), ServerName: serverName, VerifyConnection: func(tls.ConnectionState) error {
+		c.handshakes.Add(1)
+		return nil
+	}}
+	c.Transport = &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: http2, ResponseHeaderTimeout: waitTimeout}
+	w.t.Cleanup(c.CloseIdleConnections)
+	return c
+}
+
+func (c *pooledClient) get(host string) (string, error) {
+	req, err := http.NewRequest(http.MethodGet, c.url, nil)
+	if err != nil {
+		return "", err
+	}
+	req.Host = host
+	resp, err := c.RoundTrip(req)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	return answerOf(resp), nil
+}
+
+// answerOf returns the body of a successful response, and the status of any other.
+func answerOf(resp *http.Response) string {
+	body, _ := io.ReadAll(resp.Body)
+	if resp.StatusCode != http.StatusOK {
+		return strconv.Itoa(resp.StatusCode)
+	}
+	return string(body)
 }

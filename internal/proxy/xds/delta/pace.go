@@ -63,17 +63,20 @@ func (b *Tracker) mustWait(old, next *resource.Resource) bool {
 	for _, chain := range from.Chains {
 		removed[kind.ChainName(chain)] = chain
 	}
-	moves := false
+	adds, moves := false, false
 	for _, chain := range to.Chains {
 		name := kind.ChainName(chain)
 		was, existed := removed[name]
 		if existed && !bytes.Equal(was, chain) {
 			return false
 		}
+		adds = adds || !existed
 		moves = moves || !existed && !envoy.OnlyAddsCertificate(chain)
 		delete(removed, name)
 	}
-	usesReserve := (moves || len(removed) > 0) && b.copies < b.CopyBudget/4*3
+	onlyNewCertificates := adds && !moves && len(removed) == 0
+	usesReserve := !onlyNewCertificates && b.copies < b.CopyBudget/4*3
+	from.FilterChainMatcher = to.GetFilterChainMatcher() // it changes with every host
 	return !usesReserve && proto.Equal(from.Listener, to.Listener)
 }
 

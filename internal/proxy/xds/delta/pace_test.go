@@ -6,9 +6,11 @@ import (
 	"testing"
 	"time"
 
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	"google.golang.org/protobuf/proto"
 
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -20,6 +22,7 @@ func withChains(t *testing.T, name, content string, n int) *resource.Resource {
 	for i := range n {
 		l.FilterChains = append(l.FilterChains, &listenerv3.FilterChain{Name: "table|host|" + strconv.Itoa(i)})
 	}
+	l.FilterChainMatcher = &matchv3.Matcher{OnNoMatch: new(wire.Packer).UseChain(strconv.Itoa(n))}
 	return mustNew(t, name, &l)
 }
 

@@ -8,8 +8,8 @@ import (
 
 // Protobuf field numbers.
 const (
-	chainsField    = 3 // of a Listener
-	chainNameField = 7 // of a FilterChain
+	chainsField    = 3 // Listener.filter_chains
+	chainNameField = 7 // FilterChain.name
 )
 
 // Listener is a listener whose filter chains stay encoded, because there can be thousands.
