@@ -59,11 +59,13 @@ func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
 			gateway("", `  - {name: any, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: cert}]}}
   - {name: second, port: 443, protocol: HTTPS, hostname: second-example.org, tls: {certificateRefs: [{name: cert}]}}
   - {name: wild, port: 443, protocol: HTTPS, hostname: "*.wildcard.org", tls: {certificateRefs: [{name: cert}]}}
+  - {name: deep, port: 443, protocol: HTTPS, hostname: "*.deep.wildcard.org", tls: {certificateRefs: [{name: cert}]}}
   - {name: fourth, port: 443, protocol: HTTPS, hostname: fourth.wildcard.org, tls: {certificateRefs: [{name: cert}]}}
 `),
 			route("infra", "one", "name: web, sectionName: any", "example.org", "one"),
 			route("infra", "two", "name: web, sectionName: second", "", "two"),
 			route("infra", "wild", "name: web, sectionName: wild", "", "wild"),
+			route("infra", "deep", "name: web, sectionName: deep", "", "two"),
 			route("infra", "four", "name: web, sectionName: fourth", "", "four"))
 		for _, tc := range []struct{ sni, host, want string }{
 			{"example.org", "example.org", "one"},
@@ -78,6 +80,9 @@ func TestRequestsForHostsOfOtherListenersAreMisdirected(t *testing.T) {
 			{"third.wildcard.org", "Fourth.Wildcard.org:443", "421"},
 			{"third.wildcard.org", "second-example.org", "421"},
 			{"third.wildcard.org", "unknown-example.org", "421"},
+			{"a.b.wildcard.org", "a.b.wildcard.org", "wild"},
+			{"a.b.Deep.wildcard.org", "a.b.deep.wildcard.org", "two"},
+			{"deep.wildcard.org", "deep.wildcard.org", "wild"},
 			{"fourth.wildcard.org", "fourth.wildcard.org", "four"},
 			{"fourth.wildcard.org", "fifth.wildcard.org", "421"},
 			{"unknown-example.org", "example.org", "one"},

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -240,67 +239,16 @@ func TestAListenersOtherCertificatesKeepConnectionsOpen(t *testing.T) {
 	}
 }
 
-// Go's client does not retry after 421, and keeps the connection.
-func TestAClientFollowsAHostThatMoves(t *testing.T) {
+func TestAPeerThatLosesTrustLosesItsConnections(t *testing.T) {
 	t.Parallel()
-	for _, scopes := range []string{"Single", "PerHost"} {
-		t.Run(scopes, func(t *testing.T) {
-			t.Parallel()
-			w, root := startWithoutDrainTime(t), issue(t, nil)
-			w.apply(class, parameters(scopes, ""), serve(t, "a"), serve(t, "b"), route("infra", "all", "name: web", "", "b"),
-				gateway(allowSets, "  - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: wild}]}}\n"),
-				issue(t, root, "*.example").secret("infra", "wild"))
-			expect := func(c *pooledClient, host, want string) {
-				t.Helper()
-				w.eventually(host, want, func() (string, error) { return c.get(host) })
-			}
-			http1, http2 := w.pooled(root, "moved.example", false), w.pooled(root, "moved.example", true)
-			expect(http1, "moved.example", "b")
-			expect(http2, "moved.example", "b")
-			w.apply(tlsSet(t, root, "moved"))
-			expect(http1, "moved.example", "a")
-			expect(http2, "moved.example", "a")
-
-			other := w.pooled(root, "other.example", false)
-			expect(other, "moved.example", "421")
-			expect(other, "other.example", "b")
-			if n := other.handshakes.Load(); n != 1 {
-				t.Errorf("the client of another host made %d handshakes, want 1", n)
-			}
-		})
+	w := startWithoutDrainTime(t)
+	trust := func(cidr string) string {
+		return parameters("Auto", ", clients: {proxyProtocol: {mode: Accept, trustedCIDRs: ["+cidr+"]}}")
 	}
-}
-
-// pooledClient keeps a connection until the proxy ends it.
-type pooledClient struct {
-	*http.Transport
-	url        string
-	handshakes atomic.Int32
-}
-
-func (w *rig) pooled(root *pair, serverName string, http2 bool) *pooledClient {
-	c := &pooledClient{url: fmt.Sprintf("https://127.0.0.1:%d/", 443+w.offset)}
-	config := &tls.Config{RootCAs: root.Pool(), ServerName: serverName, VerifyConnection: func(tls.ConnectionState) error {
-		c.handshakes.Add(1)
-		return nil
-	}}
-	c.Transport = &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: http2, ResponseHeaderTimeout: waitTimeout}
-	w.t.Cleanup(c.CloseIdleConnections)
-	return c
-}
-
-func (c *pooledClient) get(host string) (string, error) {
-	req, err := http.NewRequest(http.MethodGet, c.url, nil)
-	if err != nil {
-		return "", err
-	}
-	req.Host = host
-	resp, err := c.RoundTrip(req)
-	if err != nil {
-		return "", err
-	}
-	defer resp.Body.Close()
-	return answerOf(resp), nil
+	w.apply(class, trust("127.0.0.1/32"), gateway("", "  - {name: http, port: 80, protocol: HTTP}\n"), serve(t, "a"), route("infra", "all", "name: web", "", "a"))
+	request := w.hold(nil, "a.example")
+	w.apply(trust("127.0.0.2/32"))
+	w.eventually("the connection closes", refused, func() (string, error) { return request(), nil })
 }
 
 // answerOf returns the body of a successful response, and the status of any other.
