@@ -18,7 +18,7 @@ import (
 	"aether.io/aether/test/framework/must"
 )
 
-var drainHold = flag.Duration("drain-hold", 0, "how long TestConnectionsOutliveMeshUpgrades leaves its draining connections idle")
+var drainHold = flag.Duration("drain-hold", 0, "how long TestConnectionsOutliveMeshUpgrades holds its draining connections")
 
 const drainServices = `
 {apiVersion: v1, kind: Service, metadata: {name: database}, spec: {selector: {app: database}, ports: [{port: 5432}]}}
@@ -134,7 +134,11 @@ func (s *drainScenario) upgradeTwice() {
 	s.awaitAgents("g0 g1 g2", clientNode, serverNode)
 	s.awaitSuccess("4 old agents draining", "check")
 	s.awaitSuccess("", "status", "--check")
-	<-time.After(*drainHold)
+	// A Gateway closes a silent WebSocket. The TCP connection of generation 1 stays silent throughout.
+	for end := time.Now().Add(*drainHold); time.Now().Before(end); {
+		<-time.After(min(time.Minute, time.Until(end)))
+		s.expectOpen(s.opened[0])
+	}
 	s.expectOpen(s.opened[0], s.opened[1])
 }
 
