@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"aether.io/aether/test/bench/ingress"
 	"aether.io/aether/test/bench/rig"
 )
@@ -119,29 +117,22 @@ func (c *releaseCase) measure(ctx context.Context, o options, revisions []revisi
 	return nil
 }
 
-// startSides starts all revisions at once, because much of a start uses a single core or waits for rate limits.
+// startSides starts the revisions in turn. On a small machine, starting them together makes each miss its deadlines.
 func (c *releaseCase) startSides(ctx context.Context, revisions []revision) error {
-	c.sides = make([]*ingressSide, len(revisions))
-	var group errgroup.Group
-	for i, r := range revisions {
-		group.Go(func() error {
-			s, err := startSide(r.name, func() (*ingress.Server, error) { return c.start(ctx, r.config, c.hosts) })
-			if err != nil {
-				return err
-			}
-			s.ChangeEndpoints = true
-			c.sides[i] = s
-			return nil
-		})
+	for _, r := range revisions {
+		s, err := startSide(r.name, func() (*ingress.Server, error) { return c.start(ctx, r.config, c.hosts) })
+		if err != nil {
+			return err
+		}
+		s.ChangeEndpoints = true
+		c.sides = append(c.sides, s)
 	}
-	return group.Wait()
+	return nil
 }
 
 func (c *releaseCase) closeSides() {
 	for _, s := range c.sides {
-		if s != nil {
-			s.Close()
-		}
+		s.Close()
 	}
 }
 
