@@ -3,7 +3,6 @@ package envoy
 import (
 	"net/netip"
 
-	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
 
@@ -68,21 +67,16 @@ func (g peerGroup) streamSuffix() string {
 func (g peerGroup) isEveryone() bool { return len(g.cidrs)+len(g.sources) == 0 }
 
 // predicate matches the connections of a group that has ranges.
-func (g peerGroup) predicate(p *wire.Packer) *matchv3.Matcher_MatcherList_Predicate {
+func (g peerGroup) predicate(p *wire.Packer) *wire.Predicate {
 	const statPrefix = "peers"
-	var all []*matchv3.Matcher_MatcherList_Predicate
+	var all []*wire.Predicate
 	if len(g.cidrs) > 0 {
 		all = append(all, p.InRanges(p.MatcherExtension("peer", &inputv3.DirectSourceIPInput{}), g.cidrs, statPrefix))
 	}
 	if len(g.sources) > 0 {
 		all = append(all, p.InRanges(p.MatcherExtension("source", &inputv3.SourceIPInput{}), g.sources, statPrefix))
 	}
-	if len(all) == 1 {
-		return all[0]
-	}
-	return &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_AndMatcher{
-		AndMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: all},
-	}}
+	return wire.AllOf(all...)
 }
 
 // ranges returns the group's ranges for its filter chains. Envoy does not match by them, but a change replaces the

@@ -4,7 +4,6 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	luav3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/lua/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
-	"google.golang.org/protobuf/types/known/anypb"
 
 	"aether.io/aether/internal/envoy/wire"
 )
@@ -30,9 +29,6 @@ func reconnect(p *wire.Packer) *hcmv3.HttpFilter {
 // Reconnect makes a route that responds with 421 end the connection gracefully, if the host has moved to another filter
 // chain since the handshake. Most clients other than browsers would keep using that connection.
 func Reconnect(p *wire.Packer, m *routev3.Route) {
-	if m.GetTypedPerFilterConfig() == nil {
-		m.TypedPerFilterConfig = map[string]*anypb.Any{}
-	}
 	script := &luav3.LuaPerRoute_SourceCode{SourceCode: wire.Text(reconnectScript)}
-	m.TypedPerFilterConfig[reconnectFilter] = p.Pack(&luav3.LuaPerRoute{Override: script, SharedVmId: reconnectFilter})
+	wire.ConfigureFilter(m, reconnectFilter, p.Pack(&luav3.LuaPerRoute{Override: script, SharedVmId: reconnectFilter}))
 }

@@ -69,8 +69,5 @@ func saveTarget(p *wire.Packer) *hcmv3.HttpFilter {
 
 // SaveTarget makes a route with a rewrite keep the client's authority and path for TapLog.
 func SaveTarget(p *wire.Packer, m *routev3.Route) {
-	if m.GetTypedPerFilterConfig() == nil {
-		m.TypedPerFilterConfig = map[string]*anypb.Any{}
-	}
-	m.TypedPerFilterConfig[targetFilter] = p.Pack(&routev3.FilterConfig{Config: &anypb.Any{}}) // empty settings enable a filter
+	wire.ConfigureFilter(m, targetFilter, p.Pack(&routev3.FilterConfig{Config: &anypb.Any{}})) // empty settings enable a filter
 }

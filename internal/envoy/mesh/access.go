@@ -64,11 +64,11 @@ func (in callInputs) isPort(port uint32) *predicate {
 }
 
 func (in callInputs) grant(g mesh.Grant) *predicate {
-	return allOf(in.isPort(g.Port), in.isCaller(g.Principal))
+	return wire.AllOf(in.isPort(g.Port), in.isCaller(g.Principal))
 }
 
 func (in callInputs) anyGrant(grants []mesh.Grant) *predicate {
-	return anyOf(each(grants, in.grant)...)
+	return wire.AnyOf(each(grants, in.grant)...)
 }
 
 // chainFunc returns a filter chain for the given callers.
@@ -126,7 +126,7 @@ func (p Pod) selectStream(b *builder, rules []*rule, in callInputs) *matchv3.Mat
 		case s.Principal == "":
 			others = s.Chain()
 		case len(s.Except) > 0:
-			rules = append(rules, b.rule(allOf(in.grant(s.Grant), not(in.anyGrant(s.Except))), s.Chain()))
+			rules = append(rules, b.rule(wire.AllOf(in.grant(s.Grant), not(in.anyGrant(s.Except))), s.Chain()))
 		default:
 			rules = append(rules, b.rule(in.grant(s.Grant), s.Chain()))
 		}

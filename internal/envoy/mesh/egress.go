@@ -189,7 +189,7 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 			atPort = isPort(port, d.Port)
 		}
 		if r, is := d.Range(); is {
-			rules = append(rules, b.rule(allOf(atPort, e.isTo(r)), addressChain(d)))
+			rules = append(rules, b.rule(wire.AllOf(atPort, e.isTo(r)), addressChain(d)))
 			continue
 		}
 		bySNI = append(bySNI, e.sniRules(d, atPort)...)
@@ -198,7 +198,7 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 			for _, ip := range addresses {
 				ranges = append(ranges, netip.PrefixFrom(ip, ip.BitLen()))
 			}
-			byAddress = append(byAddress, b.rule(allOf(atPort, e.isTo(ranges...)), addressChain(d)))
+			byAddress = append(byAddress, b.rule(wire.AllOf(atPort, e.isTo(ranges...)), addressChain(d)))
 		}
 	}
 	others := deniedChain
@@ -212,18 +212,18 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 
 // sniRules select the chains of a hostname. Audit mode dials the original address, so that it breaks nothing.
 func (e egressListener) sniRules(d mesh.Outside, atPort *predicate) (rules []*rule) {
-	named := anyOf(e.hasSNI(anyCase(d.Host)), e.hasSNI(anyCase(d.Host+".")))
+	named := wire.AnyOf(e.hasSNI(anyCase(d.Host)), e.hasSNI(anyCase(d.Host+".")))
 	if suffix, wildcard := strings.CutPrefix(d.Host, "*"); wildcard {
 		endsIn := func(text string) *predicate {
 			return e.hasSNI(&matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Suffix{Suffix: text}, IgnoreCase: true})
 		}
-		named = allOf(anyOf(endsIn(suffix), endsIn(suffix+".")), e.hasSNI(regex(`[-\w]+(\.[-\w]+)*\.?`)))
+		named = wire.AllOf(wire.AnyOf(endsIn(suffix), endsIn(suffix+".")), e.hasSNI(regex(`[-\w]+(\.[-\w]+)*\.?`)))
 	}
 	if !e.Egress.IsEnforced() {
-		return []*rule{e.b.rule(allOf(atPort, named), addressChain(d))}
+		return []*rule{e.b.rule(wire.AllOf(atPort, named), addressChain(d))}
 	}
 	for _, f := range e.families() {
-		rules = append(rules, e.b.rule(allOf(atPort, named, e.isTo(f.addresses)), nameChain(d, f)))
+		rules = append(rules, e.b.rule(wire.AllOf(atPort, named, e.isTo(f.addresses)), nameChain(d, f)))
 	}
 	return rules
 }
@@ -239,7 +239,7 @@ func (e egressListener) isHTTP() *predicate {
 	if e.role == egressWeb {
 		versions = `'(http/1\.[01]|h2c)'`
 	}
-	return allOf(
+	return wire.AllOf(
 		not(matches(e.b.MatcherExtension("transport", &inputv3.TransportProtocolInput{}), exact(tlsProtocol))),
 		matches(e.b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), regex(versions)))
 }

@@ -1,8 +1,6 @@
 package mesh
 
 import (
-	"cmp"
-	"slices"
 	"strconv"
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
@@ -27,30 +25,6 @@ func matches(in *input, m *matchv3.StringMatcher) *predicate {
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
 			Input: in, Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: m},
 		},
-	}}
-}
-
-// allOf and anyOf take and return nil for a predicate that is always true. So is an empty list.
-
-func allOf(list ...*predicate) *predicate {
-	list = slices.DeleteFunc(list, func(p *predicate) bool { return p == nil })
-	if len(list) < 2 {
-		return cmp.Or(list...)
-	}
-	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_AndMatcher{
-		AndMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: list},
-	}}
-}
-
-func anyOf(list ...*predicate) *predicate {
-	switch {
-	case slices.Contains(list, nil):
-		return nil
-	case len(list) < 2:
-		return cmp.Or(list...)
-	}
-	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_OrMatcher{
-		OrMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: list},
 	}}
 }
 

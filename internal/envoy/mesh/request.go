@@ -67,11 +67,11 @@ func (m requestMatcher) decide(r *mesh.Rules) *matchv3.Matcher {
 		requests = append(requests, one.Requests...)
 	}
 	if len(requests) > 0 {
-		otherUpgrade := allOf(matches(m.upgrade, regex(`\C+`)), not(matches(m.upgrade, anyCase("websocket"))))
-		only(anyOf(matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
+		otherUpgrade := wire.AllOf(matches(m.upgrade, regex(`\C+`)), not(matches(m.upgrade, anyCase("websocket"))))
+		only(wire.AnyOf(matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
 	}
 	if slices.ContainsFunc(requests, func(r mesh.RequestMatch) bool { return len(r.Paths) > 0 }) {
-		only(allOf(not(m.hasPath(plainPath)), anyOf(not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath))), mesh.MethodOnly)
+		only(wire.AllOf(not(m.hasPath(plainPath)), wire.AnyOf(not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath))), mesh.MethodOnly)
 	}
 	return m.orDeny(append(entries, m.entries(r, mesh.Visible)...))
 }
@@ -89,17 +89,17 @@ func (m requestMatcher) entries(r *mesh.Rules, v mesh.Visibility) (entries []*ru
 		deny := action == rbacconfigv3.RBAC_DENY
 		for _, whole := range rules {
 			if one, possible := whole.Reduce(v, deny); possible {
-				entries = append(entries, &rule{Predicate: allOf(m.mayMatch(one.Requests, deny), m.from(one), m.requests(one.Requests, deny)), OnMatch: m.action(one.Name, action)})
+				entries = append(entries, &rule{Predicate: wire.AllOf(m.mayMatch(one.Requests, deny), m.from(one), m.requests(one.Requests, deny)), OnMatch: m.action(one.Name, action)})
 			}
 		}
 	}
 	add(r.Deny, rbacconfigv3.RBAC_DENY)
 	if len(r.Grants) > 0 {
-		entries = append(entries, &rule{Predicate: anyOf(m.direct.anyGrant(r.Grants), m.relayed.anyGrant(r.Grants)), OnMatch: m.action(hcm.WholePort, rbacconfigv3.RBAC_ALLOW)})
+		entries = append(entries, &rule{Predicate: wire.AnyOf(m.direct.anyGrant(r.Grants), m.relayed.anyGrant(r.Grants)), OnMatch: m.action(hcm.WholePort, rbacconfigv3.RBAC_ALLOW)})
 	}
 	add(r.Allow, rbacconfigv3.RBAC_ALLOW)
 	if len(r.Allow) > 0 { // lets the response tell a caller that may send other requests from one that may send none
-		entries = append(entries, &rule{Predicate: anyOf(each(r.Allow, m.from)...), OnMatch: m.action(hcm.OtherRequests, rbacconfigv3.RBAC_DENY)})
+		entries = append(entries, &rule{Predicate: wire.AnyOf(each(r.Allow, m.from)...), OnMatch: m.action(hcm.OtherRequests, rbacconfigv3.RBAC_DENY)})
 	}
 	return entries
 }
@@ -112,15 +112,15 @@ func (m requestMatcher) action(name string, action rbacconfigv3.RBAC_Action) *ma
 
 func (m requestMatcher) from(r mesh.Rule) *predicate {
 	via := func(in callInputs) *predicate {
-		return allOf(cmp.Or(anyOf(each(r.Ports, in.isPort)...), in.anyPort), anyOf(each(r.Principals, in.isCaller)...))
+		return wire.AllOf(cmp.Or(wire.AnyOf(each(r.Ports, in.isPort)...), in.anyPort), wire.AnyOf(each(r.Principals, in.isCaller)...))
 	}
-	return anyOf(via(m.direct), via(m.relayed))
+	return wire.AnyOf(via(m.direct), via(m.relayed))
 }
 
 // mayMatch is a cheap test that most requests for other paths fail. It spares them the regular expressions.
 func (m requestMatcher) mayMatch(list []mesh.RequestMatch, deny bool) *predicate {
-	return anyOf(each(list, func(r mesh.RequestMatch) *predicate {
-		return anyOf(each(r.Paths, func(p mesh.PathPattern) *predicate {
+	return wire.AnyOf(each(list, func(r mesh.RequestMatch) *predicate {
+		return wire.AnyOf(each(r.Paths, func(p mesh.PathPattern) *predicate {
 			if p.Word() == "" {
 				return nil
 			}
@@ -135,10 +135,10 @@ func (m requestMatcher) requests(list []mesh.RequestMatch, deny bool) *predicate
 	if deny {
 		method = anyCase
 	}
-	return anyOf(each(list, func(r mesh.RequestMatch) *predicate {
-		return allOf(
-			anyOf(each(r.Methods, func(name string) *predicate { return matches(m.method, method(name)) })...),
-			anyOf(each(r.Paths, func(p mesh.PathPattern) *predicate { return m.hasPath(p.Expression(deny)) })...))
+	return wire.AnyOf(each(list, func(r mesh.RequestMatch) *predicate {
+		return wire.AllOf(
+			wire.AnyOf(each(r.Methods, func(name string) *predicate { return matches(m.method, method(name)) })...),
+			wire.AnyOf(each(r.Paths, func(p mesh.PathPattern) *predicate { return m.hasPath(p.Expression(deny)) })...))
 	})...)
 }
 

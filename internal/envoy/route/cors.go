@@ -9,7 +9,6 @@ import (
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
@@ -119,7 +118,7 @@ func (s share) applyCORS(m *routev3.Route) error {
 	if err != nil {
 		return err
 	}
-	m.TypedPerFilterConfig = map[string]*anypb.Any{hcm.CORSFilter: config}
+	wire.ConfigureFilter(m, hcm.CORSFilter, config)
 	for _, name := range []string{"allow-credentials", "allow-headers", "allow-methods", "allow-origin", "expose-headers", "max-age"} {
 		m.ResponseHeadersToRemove = append(m.ResponseHeadersToRemove, "access-control-"+name)
 	}

@@ -1,7 +1,6 @@
 package route
 
 import (
-	"maps"
 	"math"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -12,6 +11,7 @@ import (
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/stage"
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -73,10 +73,9 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 		if r.needsPolicyMetadata() {
 			m.Metadata = &corev3.Metadata{FilterMetadata: map[string]*structpb.Struct{PolicyMetadata: names}}
 		}
-		if m.GetTypedPerFilterConfig() == nil {
-			m.TypedPerFilterConfig = map[string]*anypb.Any{}
+		for filter, config := range selection {
+			wire.ConfigureFilter(m, filter, config)
 		}
-		maps.Copy(m.GetTypedPerFilterConfig(), selection)
 	}
 	return nil
 }

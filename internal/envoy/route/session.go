@@ -14,7 +14,6 @@ import (
 	cookiev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/stateful_session/cookie/v3"
 	headerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/stateful_session/header/v3"
 	httpv3 "github.com/envoyproxy/go-control-plane/envoy/type/http/v3"
-	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"aether.io/aether/internal/envoy/check"
@@ -146,10 +145,7 @@ func (r Route) applySession(p *wire.Packer, m *routev3.Route, vhost Host) {
 	if !s.Header {
 		name, state = "envoy.http.stateful_session.cookie", &cookiev3.CookieBasedSessionState{Cookie: r.cookie(vhost)}
 	}
-	if m.TypedPerFilterConfig == nil {
-		m.TypedPerFilterConfig = map[string]*anypb.Any{}
-	}
-	m.TypedPerFilterConfig[hcm.SessionFilter] = p.Pack(&sessionv3.StatefulSessionPerRoute{
+	wire.ConfigureFilter(m, hcm.SessionFilter, p.Pack(&sessionv3.StatefulSessionPerRoute{
 		Override: &sessionv3.StatefulSessionPerRoute_StatefulSession{StatefulSession: &sessionv3.StatefulSession{SessionState: p.Extension(name, state)}},
-	})
+	}))
 }

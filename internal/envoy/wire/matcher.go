@@ -1,7 +1,9 @@
 package wire
 
 import (
+	"cmp"
 	"net/netip"
+	"slices"
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
@@ -17,10 +19,37 @@ func (p *Packer) UseChain(chain string) *matchv3.Matcher_OnMatch {
 	return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: &xdscorev3.TypedExtensionConfig{Name: chain, TypedConfig: name}}}
 }
 
+// Predicate is a condition of a matcher.
+type Predicate = matchv3.Matcher_MatcherList_Predicate
+
+// AllOf is true if every predicate is. It takes and returns nil for a predicate that is always true, as an empty list is.
+func AllOf(list ...*Predicate) *Predicate {
+	list = slices.DeleteFunc(list, func(p *Predicate) bool { return p == nil })
+	if len(list) < 2 {
+		return cmp.Or(list...)
+	}
+	return &Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_AndMatcher{
+		AndMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: list},
+	}}
+}
+
+// AnyOf is true if one of the predicates is. As for [AllOf], nil and an empty list are always true.
+func AnyOf(list ...*Predicate) *Predicate {
+	switch {
+	case slices.Contains(list, nil):
+		return nil
+	case len(list) < 2:
+		return cmp.Or(list...)
+	}
+	return &Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_OrMatcher{
+		OrMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: list},
+	}}
+}
+
 // InRanges returns a predicate that is true if one of the ranges contains an address. There must be at least one range.
-func (p *Packer) InRanges(address *xdscorev3.TypedExtensionConfig, ranges []netip.Prefix, statPrefix string) *matchv3.Matcher_MatcherList_Predicate {
+func (p *Packer) InRanges(address *xdscorev3.TypedExtensionConfig, ranges []netip.Prefix, statPrefix string) *Predicate {
 	match := p.MatcherExtension("ranges", &ipv3.Ip{StatPrefix: statPrefix, CidrRanges: Ranges(ranges)})
-	return &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
+	return &Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
 			Input:   address,
 			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_CustomMatch{CustomMatch: match},

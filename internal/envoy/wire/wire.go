@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/proto"
@@ -50,6 +51,14 @@ func Pack(m Message) (*anypb.Any, error) {
 		return nil, fmt.Errorf("encode %s: %w", name, err)
 	}
 	return a, nil
+}
+
+// ConfigureFilter sets a route's configuration for one HTTP filter.
+func ConfigureFilter(m *routev3.Route, filter string, config *anypb.Any) {
+	if m.GetTypedPerFilterConfig() == nil {
+		m.TypedPerFilterConfig = map[string]*anypb.Any{}
+	}
+	m.TypedPerFilterConfig[filter] = config
 }
 
 // ADS returns a config source for the aggregated xDS stream. wait is the initial fetch timeout, and 0
