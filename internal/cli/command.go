@@ -43,8 +43,8 @@ func NewCommand(env Environment) *cobra.Command {
 	}
 	addSection(cmd, "Inspection", statusCommand(env), checkCommand(), getCommand(env), topCommand(env), tapCommand(env),
 		consoleCommand(env), bundleCommand(env))
-	addSection(cmd, "Configuration", analyzeCommand(), explainCommand(), traceCommand(env), migrateCommand(), configCommand(env),
-		policyCommand())
+	addSection(cmd, "Configuration", analyzeCommand(), explainCommand(), traceCommand(env), migrateCommand(), compareCommand(),
+		configCommand(env), policyCommand())
 	addSection(cmd, "Administration", caCommand(env), identityCommand(), meshCommand(), discoveryCommand())
 	addSection(cmd, "Standalone", standaloneCommand(env), envoyCommand(env))
 	addSection(cmd, "Other", versionCommand())

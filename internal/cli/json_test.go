@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/controller/propagation"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/diagnose/compare"
 	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/identity/deny"
@@ -39,6 +40,8 @@ func outputs() map[string]any {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	name := resource.Name{TypeURL: "type.googleapis.com/envoy.config.cluster.v3.Cluster", Name: "default/shop/80"}
 	origin := load.Source{Kind: load.FromCluster, Paths: []string{"a.yaml"}, Context: "production", ReleaseNamespace: "aether-system"}
+	request := compare.Request{Method: "GET", RedactedURL: "https://a.example/", HeaderNames: []string{"origin"}, Sources: []string{"Ingress/shop/web"}}
+	gaps := []compare.Gap{{Source: "GRPCRoute/shop/cart", Message: "m"}}
 	return map[string]any{
 		"analyze": []analyze.Finding{{
 			Code: code.MeshUnknown, Severity: code.Error, Object: "MeshConfig/aether-system/default", Path: "spec.proxy.accessLogEnabled", File: "mesh.yaml", Line: 7, Message: "is not known",
@@ -54,6 +57,11 @@ func outputs() map[string]any {
 			},
 			{Name: "webhook", Result: check.Skipped, Reason: check.DependencyFailed, DependsOn: "rbac", Message: "m"},
 		}},
+		"compare-dry-run": compare.Plan{Requests: []compare.Request{request}, Gaps: gaps},
+		"compare": compare.Report{Summary: compare.Summary{Different: 1, Unknown: 1}, Interrupted: true, Gaps: gaps, Results: []compare.Result{{
+			Request: request, Verdict: compare.Different, Message: "m", Varying: []string{"header x-span"}, Denied: true,
+			Differences: []compare.Difference{{Kind: compare.Header, Name: "x-frame-options", Old: "DENY", New: "(absent)"}},
+		}}},
 		"explain":    explained([]code.Code{{ID: code.MeshUnknown, Severity: code.Error, Title: "t", Meaning: "m", Fix: "n", Scope: code.Cluster}}),
 		"config-get": []instance.MeshValue{{Namespace: "shop", Named: meshconfig.Named{Path: "proxy.traceSampleRate", Value: 0.5, From: "shop/default"}}},
 		"config-diff": instance.MeshDifference{
