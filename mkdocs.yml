@@ -78,6 +78,7 @@ nav:
           - guides/forward-auth.md
           - guides/rate-limit.md
           - guides/ingress-nginx.md
+          - guides/compare.md
           - guides/envoy-gateway.md
       - Mesh:
           - guides/mesh-access.md
