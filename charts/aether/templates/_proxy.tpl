@@ -151,6 +151,9 @@ spec:
         - --concurrency
         - {{ . | quote }}
         {{- end }}
+        {{- /* A removed listener has no routes, so its HTTP/2 connections must end after their next response. */}}
+        - --drain-strategy
+        - immediate
         - --disable-hot-restart
         - --log-format-escaped
       env:

@@ -333,6 +333,7 @@ func (in *Instance) envoy() *exec.Cmd {
 	return exec.Command(in.c.Envoy, "--config-path", in.c.State.Bootstrap(), "--log-level", "info",
 		"--log-format-escaped", // some messages quote a client's input
 		"--concurrency", "2", "--disable-hot-restart", "--file-flush-interval-msec", "200",
+		"--drain-strategy", "immediate", // a removed listener has no routes, so its clients must reconnect
 		"--drain-time-s", strconv.Itoa(int(in.c.Drain.Seconds())))
 }
 

@@ -289,6 +289,8 @@ data:
             - "info"
             - --concurrency
             - "4"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:
@@ -656,7 +658,7 @@ spec:
         team: edge
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 82411a26410ff94e96b4e0dd5e6c74879854dfb13c74d8f15792e407c8a8a78f
+        checksum/proxy-template: 57c1265f31c8cedbe7ddc65758d447d3d8018b4278970dcbd6da65ed9452cd64
         example.com/scrape: "true"
     spec:
       serviceAccountName: aether-controller
@@ -944,6 +946,8 @@ spec:
             - "info"
             - --concurrency
             - "4"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:

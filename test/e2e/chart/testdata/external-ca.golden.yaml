@@ -152,6 +152,8 @@ data:
             - "warning"
             - --concurrency
             - "2"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:
@@ -444,7 +446,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 63dfb9135c43e12ae37f121e5da13cb267f6eb6fa09f2367ea402afa362d3231
+        checksum/proxy-template: ca89b74b20b8a37463294885b43982fd7d44fc5d2d5a8cb41df2c01738840606
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -677,6 +679,8 @@ spec:
             - "warning"
             - --concurrency
             - "2"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:

@@ -217,6 +217,8 @@ data:
             - "warning"
             - --concurrency
             - "2"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:
@@ -549,7 +551,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 7814f0c364eee71d0ef17730154e508e07997b540aa959faeaf97fce63949016
+        checksum/proxy-template: 936a688e955aa882992457b3814e64ac29e70fcade5baef0b61bba8e067c1fd4
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -782,6 +784,8 @@ spec:
             - "warning"
             - --concurrency
             - "2"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:

@@ -414,6 +414,8 @@ data:
             - "warning"
             - --concurrency
             - "2"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:
@@ -1266,7 +1268,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 56a59e24574985a1d95920e7b7e87d4c5b85a7475388bc2fa3c731979183c9cc
+        checksum/proxy-template: 9b6ce3858bbff0500eb486b275edbdb16cb8079e075a6f74da6c4d3301c15643
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1683,6 +1685,8 @@ spec:
             - "warning"
             - --concurrency
             - "2"
+            - --drain-strategy
+            - immediate
             - --disable-hot-restart
             - --log-format-escaped
           env:
