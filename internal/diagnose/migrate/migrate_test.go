@@ -74,6 +74,22 @@ func convert(t *testing.T, c Config, input string) (Result, string) {
 	return result, string(must.Get(result.YAML())(t))
 }
 
+// convertFiles is like convert, but takes the documents as they are loaded.
+func convertFiles(t *testing.T, c Config, input string) string {
+	t.Helper()
+	result := must.Get(Run(c, must.Get(c.Load([]byte(input)))(t)))(t)
+	return string(must.Get(result.YAML())(t))
+}
+
+func expect(t *testing.T, got string, want, not []string) {
+	t.Helper()
+	for _, text := range slices.Concat(want, not) {
+		if wanted := slices.Contains(want, text); strings.Contains(got, text) != wanted {
+			t.Errorf("has %q is not %t:\n%s", text, wanted, got)
+		}
+	}
+}
+
 func TestGolden(t *testing.T) {
 	for _, name := range fixtures(t) {
 		t.Run(name, func(t *testing.T) {
@@ -190,11 +206,7 @@ spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: web,
 				c.change(&own)
 			}
 			_, got := convert(t, own, c.input)
-			for _, text := range slices.Concat(c.want, c.not) {
-				if want := slices.Contains(c.want, text); strings.Contains(got, text) != want {
-					t.Errorf("has %q is not %t:\n%s", text, want, got)
-				}
-			}
+			expect(t, got, c.want, c.not)
 		})
 	}
 }
@@ -278,5 +290,15 @@ func TestInvalidIngressIsAnError(t *testing.T) {
 	})
 	if i < 0 || result.Errors() == 0 || len(result[i].Objects) > 0 {
 		t.Errorf("got %+v, want an error for the Ingress", result)
+	}
+}
+
+func TestOlderIngressOfASavedFileKeepsItsPath(t *testing.T) {
+	saved := func(name, created string) string {
+		return strings.Replace(oneIngress(name, nil, "/cart"), "metadata:\n", "metadata:\n  creationTimestamp: "+created+"\n", 1)
+	}
+	for _, newer := range []string{"2025-01-01T00:00:00Z", "null", "yesterday"} {
+		got := convertFiles(t, config(t), saved("i0", "2024-01-01T00:00:00Z")+saved("i1", newer))
+		expect(t, got, []string{"name: i0-0"}, []string{"name: i1-0"})
 	}
 }

@@ -66,6 +66,7 @@ func (r *Reader) Read(ctx context.Context, names []string) ([]analyze.Document, 
 	if r.Standalone {
 		return out, nil
 	}
+	dateNewObjects(out)
 	return skipPatches(out)
 }
 
@@ -155,6 +156,9 @@ func (r *Reader) parse(ctx context.Context, name string, data []byte) ([]analyze
 	out := make([]analyze.Document, 0, len(docs))
 	for i := range docs {
 		d := r.decode(ctx, &docs[i])
+		if !r.Standalone { // standalone mode assigns its own creation times
+			restoreAge(&d, docs[i].Raw)
+		}
 		d.File, d.Line = name, where.forDocument(docs[i].Number, docs[i].Item)
 		out = append(out, d)
 	}
