@@ -63,7 +63,7 @@ type configReader struct {
 func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigMap, error)) *Settings {
 	r := &configReader{data: data, read: map[string]bool{}, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
-	for _, step := range []func(){r.defaults, r.hsts, r.blocks, r.proxies, r.headers, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.rest} {
+	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.rest} {
 		step()
 	}
 	if slices.ContainsFunc(r.Findings, func(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }) {
@@ -159,13 +159,30 @@ func (r *configReader) try(name string, annotations map[string]string) *Ingress 
 // annotationDefaults lists the keys that are the default of the annotation with the same name.
 var annotationDefaults = strings.Fields(`
 	allowlist-source-range custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash
-	proxy-body-size proxy-next-upstream proxy-read-timeout proxy-send-timeout ssl-redirect upstream-hash-by whitelist-source-range`)
+	proxy-cookie-domain proxy-cookie-path proxy-body-size proxy-next-upstream proxy-read-timeout proxy-send-timeout ssl-redirect upstream-hash-by whitelist-source-range`)
 
 func (r *configReader) defaults() {
 	for _, name := range annotationDefaults {
 		if value := r.text(name); value != "" && r.try(name, map[string]string{name: value}) != nil {
 			r.Ingress.DefaultAnnotations = put(r.Ingress.DefaultAnnotations, name, value)
 		}
+	}
+}
+
+// redirectEdit converts two defaults that are valid only together.
+func (r *configReader) redirectEdit() {
+	pair := map[string]string{}
+	for _, name := range []string{"proxy-redirect-from", "proxy-redirect-to"} {
+		if value := r.text(name); value != "" {
+			pair[name] = value
+		}
+	}
+	usable := r.try("proxy-redirect-from", pair) != nil
+	if !usable {
+		return
+	}
+	for name, value := range pair {
+		r.Ingress.DefaultAnnotations = put(r.Ingress.DefaultAnnotations, name, value)
 	}
 }
 
@@ -435,10 +452,6 @@ var otherKeys = map[string][2]string{
 	"no-auth-locations":               {"/.well-known/acme-challenge", "only ACME challenges skip authentication"},
 	"no-tls-redirect-locations":       {"/.well-known/acme-challenge", "only ACME challenges skip the redirect to HTTPS"},
 	"global-auth-request-redirect":    {"", "X-Auth-Request-Redirect has the request's own path"},
-	"proxy-cookie-domain":             {"off", missing["proxy-cookie-domain"]},
-	"proxy-cookie-path":               {"off", missing["proxy-cookie-path"]},
-	"proxy-redirect-from":             {"off", missing["proxy-redirect-from"]},
-	"proxy-redirect-to":               {"off", missing["proxy-redirect-from"]},
 	"proxy-ssl-location-only":         {"false", "the TLS settings for backends apply to the paths of their own Ingress"},
 	"relative-redirects":              {"false", "redirects have absolute URLs"},
 	"retry-non-idempotent":            {"false", "set retry and retryNonIdempotent in a TrafficPolicy"},

@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -74,6 +75,23 @@ func TestControllerConfigMapIsRecognized(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestEditsOfResponsesBecomeDefaults(t *testing.T) {
+	data := map[string]string{
+		"proxy-cookie-path": "/app /", "proxy-cookie-domain": "app.internal example.com", "proxy-redirect-from": "http://app/", "proxy-redirect-to": "/",
+	}
+	if s := ReadConfigMap(data, nil); len(s.Findings) > 0 || !maps.Equal(s.Ingress.DefaultAnnotations, data) {
+		t.Errorf("got the defaults %v and the findings %v", s.Ingress.DefaultAnnotations, s.Findings)
+	}
+}
+
+func TestEveryKeyThatIsNotConvertedHasAReason(t *testing.T) {
+	for name, other := range otherKeys {
+		if other[1] == "" {
+			t.Errorf("%s has no reason", name)
 		}
 	}
 }
