@@ -262,6 +262,7 @@ func (m *migration) routes(in *source) (list []printedRoute) {
 				o.Spec.Rules = append(o.Spec.Rules, r.HTTPRouteRule)
 			}
 			m.name(in, object.HTTPRoute, name, o)
+			m.copyMetadata(in, o)
 			list = append(list, printedRoute{o, rules})
 		}
 	}

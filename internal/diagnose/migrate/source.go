@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/route"
 )
@@ -34,6 +35,7 @@ type source struct {
 	guarded map[[2]string]bool // by host and rule name: see [rule]
 	closed  bool               // all rules must answer 503
 	nginx   bool               // its class has the dialect IngressNginx
+	prefix  string             // the prefix of the annotations that its class reads
 	http    hcm.Config         // the settings of its Gateway
 
 	listeners []*listener
@@ -62,6 +64,7 @@ func newSource(o *networkingv1.Ingress, x route.Expansion) *source {
 	in := &source{name: key.Name{Namespace: o.Namespace, Name: o.Name}, object: o, guarded: map[[2]string]bool{}}
 	in.Subject = in.key().String()
 	in.nginx = x.Class.Spec.Dialect == configv1.IngressDialectNginx
+	in.prefix = cmp.Or(x.Class.Spec.AnnotationPrefix, nginx.DefaultPrefix)
 	for _, s := range x.Sites {
 		in.sites = append(in.sites, &site{ExpandedSite: s, ingress: in})
 		for i := range s.Rules {

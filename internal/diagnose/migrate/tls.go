@@ -294,7 +294,9 @@ func (m *migration) tlsRoute(l *listener) []object.Object {
 		Hostnames:       []gatewayv1.Hostname{gatewayv1.Hostname(s.VirtualHost.Host)},
 		Rules:           []gatewayv1.TLSRouteRule{{BackendRefs: []gatewayv1.BackendRef{{BackendObjectReference: s.ingress.serviceRef(tlsRouteKind, s.TLS.Passthrough)}}}},
 	}}
-	return []object.Object{m.name(s.ingress, tlsRouteKind, s.ingress.name, o)}
+	m.name(s.ingress, tlsRouteKind, s.ingress.name, o)
+	m.copyMetadata(s.ingress, o)
+	return []object.Object{o}
 }
 
 // verifyClients records the client certificate settings of a site. Its rules read headers that any client can send
