@@ -51,7 +51,8 @@ except with --standalone.
 
 Each Ingress is reported as identical, different or unsupported, compared with ingress-nginx.
 Aether need not be installed: for the Ingresses of ingress-nginx, the command assumes an
-IngressClass with the dialect IngressNginx.
+IngressClass with the dialect IngressNginx. Each controller of ingress-nginx gets a verdict for its
+flags, ConfigMaps and Service. That verdict is unknown if the input lacks one of them.
 
 Each finding has a stable code and, where known, a file, line and field. Run
 "aetherctl explain CODE" for details.
@@ -76,6 +77,7 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			a.c.WithIngressNginx = true
 			a.c.SystemKnown = slices.ContainsFunc(systemFlags, cmd.Flags().Changed)
 			if err := a.check(); err != nil {
 				return err

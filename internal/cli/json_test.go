@@ -46,6 +46,8 @@ func outputs() map[string]any {
 		"analyze": []analyze.Finding{{
 			Code: code.MeshUnknown, Severity: code.Error, Object: "MeshConfig/aether-system/default", Path: "spec.proxy.accessLogEnabled", File: "mesh.yaml", Line: 7, Message: "is not known",
 		}, {
+			Code: code.ControllerVerdict, Severity: code.Info, Message: "m", Controller: analyze.Unknown,
+		}, {
 			Code: code.IngressVerdict, Severity: code.Info, Object: "Ingress/shop/web", Message: "identical", Verdict: analyze.Identical,
 		}, {
 			Code: code.IngressSummary, Severity: code.Info, Message: "m", Ingresses: &analyze.VerdictCounts{Identical: 1},

@@ -5,18 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
 
-	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/migrate"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/source/loader"
 )
@@ -35,8 +31,9 @@ func migrateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "migrate FILE|DIR|-...|-A|-n NAMESPACE",
 		Short: "Convert Ingresses to Gateway API objects and policies",
-		Long: `Print the HTTPRoutes, ListenerSets and policies that serve the same requests as Ingresses. The
-ConfigMap of ingress-nginx becomes an IngressClass with its parameters. Objects are loaded as in
+		Long: `Print the HTTPRoutes, ListenerSets and policies that serve the same requests as Ingresses. Each
+controller of ingress-nginx becomes an IngressClass on a separate Gateway, with the settings of its
+flags, ConfigMap and Service, and with routes for its TCP and UDP services. Objects are loaded as in
 "aetherctl analyze", from files or from a cluster with or without Aether. The command changes nothing.
 
 Each difference is printed as a comment above the objects, and on standard error. A rule that
@@ -65,9 +62,10 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 	s.StringVarP(&m.c.Namespace, "namespace", "n", "", "convert only the Ingresses of this namespace; without files, read a cluster")
 	s.StringSliceVar(&m.ingresses, "ingress", nil, "Ingresses to convert, as NAMESPACE/NAME, or as NAME with -n (default: all)")
 	s.StringVar(&m.gateway, "gateway", "", "parent of the routes, as NAMESPACE/NAME (default: the Gateway of the IngressClass, or else the chart's)")
-	s.StringVar(&m.configMap, "configmap", "", "ConfigMap of ingress-nginx, as NAMESPACE/NAME (default: found by its labels or name, unless Aether serves the class)")
+	s.StringVar(&m.configMap, "configmap", "", "convert only the controller with this ConfigMap, as NAMESPACE/NAME (default: all whose classes Aether does not serve)")
+	s.StringSliceVar(&m.c.Classes, "class", nil, "classes of that controller, if the input does not show them")
 	s.StringSliceVar(&m.c.IgnoredKeys, "ignore-key", nil, "keys of the ConfigMap to leave out")
-	s.BoolVar(&m.c.ParametersMerged, "parameters-merged", false, "confirm that the GatewayParameters have the printed client certificate settings")
+	s.BoolVar(&m.c.ParametersMerged, "parameters-merged", false, "confirm that the GatewayParameters have the printed settings for client certificates and the Service")
 	s.StringVar(&m.source.at.Kubeconfig, "kubeconfig", "", "without files: path to the kubeconfig file (default: same as kubectl)")
 	s.StringVar(&m.source.at.Context, "context", "", "without files: kubeconfig context to use (default: the current context)")
 	s.StringVar(&m.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
@@ -92,9 +90,13 @@ func (m *migration) run(cmd *cobra.Command, files []string) error {
 		return validator.Read(ctx, []string{loader.Stdin})
 	}
 	m.source.c.SystemKnown = true // telemetry settings do not affect routing, so the controller is not contacted
-	in, err := m.read(cmd, files)
+	m.source.c.WithIngressNginx = true
+	in, err := m.source.read(cmd, files)
 	if err != nil {
 		return err
+	}
+	if why, unlisted := in.Config.Unlisted[object.Ingress]; unlisted {
+		return fmt.Errorf("list the kind %s: %s", object.Ingress, why)
 	}
 	m.c.Analysis = in.Config
 	sections, err := migrate.Run(m.c, in.Documents)
@@ -128,41 +130,6 @@ func (m *migration) check(cmd *cobra.Command, files []string) error {
 		m.c.Ingresses = append(m.c.Ingresses, n)
 	}
 	return errors.Join(errs...)
-}
-
-// read loads the files, or else the cluster. A cluster's list has no content for most ConfigMaps, so they are fetched by name.
-func (m *migration) read(cmd *cobra.Command, files []string) (*load.Input, error) {
-	if len(files) > 0 {
-		return m.source.read(cmd, files)
-	}
-	i, err := m.source.dialCluster()
-	if err != nil {
-		return nil, err
-	}
-	defer i.Close()
-	in, err := m.source.readInstance(cmd, i)
-	if err != nil {
-		return nil, err
-	}
-	if why, unlisted := in.Config.Unlisted[object.Ingress]; unlisted {
-		return nil, fmt.Errorf("list the kind %s: %s", object.Ingress, why)
-	}
-	ctx := cmd.Context()
-	configMaps := corev1.SchemeGroupVersion.WithResource("configmaps")
-	m.c.FetchConfigMap = func(n key.Name) (*corev1.ConfigMap, error) {
-		return remote.Get[corev1.ConfigMap](ctx, i.Cluster, remote.Collection{Resource: configMaps, Namespace: n.Namespace}, n.Name)
-	}
-	if _, unlisted := in.Config.Unlisted[object.ConfigMap]; unlisted || m.configMap != "" {
-		return in, nil
-	}
-	labeled, err := remote.Select[corev1.ConfigMap](ctx, i.Cluster, remote.Collection{Resource: configMaps}, remote.Selector{Labels: nginx.ConfigMapLabels})
-	for n := range labeled {
-		o := &labeled[n]
-		k := object.Key{Kind: object.ConfigMap, Namespace: o.Namespace, Name: o.Name}
-		in.Documents = slices.DeleteFunc(in.Documents, func(d analyze.Document) bool { return d.Key == k })
-		in.Documents = append(in.Documents, analyze.Document{Key: k, Object: o})
-	}
-	return in, err
 }
 
 // printMigration prints the objects with their comments, and the notes on stderr.

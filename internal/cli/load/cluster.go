@@ -30,6 +30,9 @@ func readCluster(ctx context.Context, i *instance.Instance, o Options) (*Input, 
 	if err := in.readKinds(ctx); err != nil {
 		return nil, err
 	}
+	if o.WithIngressNginx {
+		in.readIngressNginx(ctx)
+	}
 	if in.withoutAether { // there is no controller to ask
 		return in, nil
 	}

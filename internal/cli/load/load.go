@@ -27,6 +27,8 @@ type Options struct {
 	analyze.Config
 	// WithoutPods skips the list of a cluster's pods, which only the check for reserved ports needs.
 	WithoutPods bool
+	// WithIngressNginx also reads the controllers of ingress-nginx from a cluster, which lists all its workloads.
+	WithIngressNginx bool
 }
 
 // Input holds the arguments of [analyze.Translate].

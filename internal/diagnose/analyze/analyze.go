@@ -13,7 +13,10 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/model/object"
@@ -21,6 +24,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
+	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/meshquota"
 )
 
@@ -50,8 +54,14 @@ type Config struct {
 	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these
 	// kinds.
 	Unlisted map[object.Kind]string
-	// Assumed configures the IngressClass for the Ingresses that no class of Aether serves.
+	// Assumed configures the IngressClass for the Ingresses that neither Aether nor a known controller serves.
 	Assumed Assumption
+	// Planned replaces the IngressClasses that are assumed for the controllers of ingress-nginx.
+	Planned []Assumption
+	// Choices holds what the user states about those controllers.
+	Choices ingressnginx.Choices
+	// FetchConfigMap returns a whole ConfigMap of a cluster, or nil. Without it, a cluster's controllers are not read.
+	FetchConfigMap func(key.Name) (*corev1.ConfigMap, error)
 }
 
 // Limits holds the settings of an installation that reject valid objects. See [routing.Config].
@@ -88,7 +98,7 @@ type Document struct {
 	Problems []LoadProblem    // problems found while loading
 	Foreign  *foreign.Object  // set for an unsupported kind that targets other objects
 	Pods     *Pods            // set for a Pod or a pod template that has a reserved port
-	Workload *Workload        // set for a Pod or a pod template in a file
+	Workload *Workload        // set for a Pod or a pod template in a file, and for a controller of ingress-nginx
 	StandIn  object.Object    // set for an invalid policy that selects pods; the controller applies it instead
 	Skipped  bool             // the document stands for a file that holds no manifest
 }
@@ -116,8 +126,9 @@ type Finding struct {
 	Message  string        `json:"message"`
 	Affects  []string      `json:"affects,omitempty"` // the served objects on which Object has no effect
 
-	Verdict   Verdict        `json:"verdict,omitempty"`   // only with [code.IngressVerdict]
-	Ingresses *VerdictCounts `json:"ingresses,omitempty"` // only with [code.IngressSummary]
+	Verdict    Verdict        `json:"verdict,omitempty"`    // only with [code.IngressVerdict]
+	Controller Verdict        `json:"controller,omitempty"` // only with [code.ControllerVerdict]
+	Ingresses  *VerdictCounts `json:"ingresses,omitempty"`  // only with [code.IngressSummary]
 }
 
 // Run analyzes documents and returns findings sorted by file, line, object, path and code. It returns
@@ -134,7 +145,7 @@ func Run(c Config, documents []Document) ([]Finding, error) {
 type Translation struct {
 	Findings []Finding
 	// Verdicts has an entry for each Ingress that is invalid or has a class of Aether, and then one with their
-	// counts. It is empty if there is no such Ingress.
+	// counts. The entries for the controllers of ingress-nginx precede them.
 	Verdicts  []Finding
 	Graph     *routing.Graph
 	Objects   map[object.Key]object.Object // the valid input objects and the stubs
@@ -153,6 +164,10 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	for _, k := range slices.Sorted(maps.Keys(c.Unlisted)) {
 		a.findings = append(a.findings, Finding{Code: code.Unlisted, Severity: code.Info, Object: string(k), Message: "cannot be listed: " + c.Unlisted[k]})
 	}
+	if err := a.readControllers(); err != nil {
+		return nil, err
+	}
+	a.lintServedClasses()
 	a.readReferences()
 	a.compileRoutes()
 	a.readIngresses()
@@ -165,7 +180,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lintTargets()
 	a.lintContainerPorts(documents)
 	return &Translation{
-		Findings: a.sorted(), Verdicts: a.verdicts(), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents,
+		Findings: a.sorted(), Verdicts: append(a.controllerVerdicts(), a.verdicts()...), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents,
 		Workloads: a.workloads, Config: a.c, analysis: a,
 	}, nil
 }
@@ -187,8 +202,12 @@ type analysis struct {
 	tables    map[scopedName]*resource.Resource // the generated route scopes
 	findings  []Finding
 
-	assumedParameters   []object.Key // the GatewayParameters of the stub Gateways
-	mayUseExternalNames bool         // an Ingress has an external check without a Service, or an ExternalName Service
+	controllers         []*ingressnginx.Controller
+	controllerDocuments map[object.Key]*Document // their workloads
+	differences         map[object.Key][]string  // the fields of an Ingress that differ, although its status has no cause
+	assumedClasses      []string                 // sorted; "" stands for no class
+	assumedParameters   []object.Key             // the GatewayParameters of the stub Gateways
+	mayUseExternalNames bool                     // an Ingress has an external check without a Service, or an ExternalName Service
 }
 
 func newAnalysis(c Config, documents []Document) *analysis {
@@ -197,7 +216,7 @@ func newAnalysis(c Config, documents []Document) *analysis {
 	}
 	a := &analysis{
 		c: c, codes: code.All(), documents: map[object.Key]*Document{}, rejected: map[object.Key]bool{}, stubs: map[object.Key]bool{},
-		objects: map[object.Key]object.Object{},
+		objects: map[object.Key]object.Object{}, controllerDocuments: map[object.Key]*Document{}, differences: map[object.Key][]string{},
 	}
 	for i := range documents {
 		a.addDocument(&documents[i])
@@ -237,7 +256,11 @@ func (a *analysis) addDocument(d *Document) {
 		a.foreign = append(a.foreign, d)
 		return
 	}
-	a.addProblems(d)
+	if w := d.Workload; w != nil && !a.c.Standalone && ingressnginx.IsController(w.Owner, w.Pod) {
+		a.controllerDocuments[w.Owner] = cmp.Or(a.controllerDocuments[w.Owner], d)
+	} else { // a controller's only problem would be that its kind is ignored
+		a.addProblems(d)
+	}
 	if d.Workload != nil {
 		a.workloads = append(a.workloads, *d.Workload)
 	}

@@ -23,6 +23,7 @@ const (
 	Identical   Verdict = "identical"
 	Different   Verdict = "different"
 	Unsupported Verdict = "unsupported"
+	Unknown     Verdict = "unknown" // only for a controller
 )
 
 // VerdictCounts holds the number of Ingresses with each verdict.
@@ -59,11 +60,19 @@ func (a *analysis) lintExternalNames() {
 	for _, s := range a.apply(deny).Statuses {
 		for _, cause := range s.Causes {
 			if s.Key.Kind == object.Ingress && verdictOf(cause) == Unsupported && !slices.Contains(allowed[s.Key].Causes, cause) {
-				a.report(s.Key, code.IngressExternalName, cause.Path, "the proxy must connect to an external name; set spec.backends.allowExternalNames to true in the GatewayParameters")
+				a.reportDifference(s.Key, code.IngressExternalName, cause.Path, "the proxy must connect to an external name; set spec.backends.allowExternalNames to true in the GatewayParameters")
 			}
 		}
 	}
 	a.apply(restore)
+}
+
+// reportDifference records a finding that keeps an Ingress from being identical.
+func (a *analysis) reportDifference(k object.Key, id code.ID, path, message string) {
+	a.report(k, id, path, "%s", message)
+	if field := shortField(report.Cause{Path: path}); !slices.Contains(a.differences[k], field) {
+		a.differences[k] = append(a.differences[k], field)
+	}
 }
 
 // verdictOf returns the verdict for an Ingress that has only one cause.
@@ -85,8 +94,9 @@ func (a *analysis) verdict(k object.Key) (Verdict, string) {
 	if a.rejected[k] {
 		return Unsupported, "the manifest is invalid"
 	}
+	beyondStatus := map[Verdict][]string{Unsupported: a.lostRestrictions(k), Different: a.differences[k]}
 	for _, v := range []Verdict{Unsupported, Different} {
-		var fields []string
+		fields := beyondStatus[v]
 		for _, cause := range a.statuses[k].Causes {
 			if field := shortField(cause); verdictOf(cause) == v && !slices.Contains(fields, field) {
 				fields = append(fields, field)
@@ -110,7 +120,7 @@ func shortField(c report.Cause) string {
 	return c.Path
 }
 
-// verdicts returns the entries of [Translation.Verdicts].
+// verdicts returns the entries of [Translation.Verdicts] for Ingresses.
 func (a *analysis) verdicts() (list []Finding) {
 	counts := map[Verdict]int{}
 	for k, d := range a.documents {

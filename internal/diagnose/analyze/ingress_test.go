@@ -71,8 +71,8 @@ func TestIngressVerdicts(t *testing.T) {
 		"error pages":                    {nginx("default-backend: pages", `custom-http-errors: "404"`), "identical", ""},
 		"a check in the namespace":       {nginx("auth-url: http://login:4180/auth"), "identical", ""},
 		"a check in another namespace":   {nginx("auth-url: http://login.auth.svc/auth"), "identical", ""},
-		"a check outside":                {nginx("auth-url: https://login.example.org/auth"), "identical", "AET2307"},
-		"an external name":               {nginx() + external, "identical", "AET2307"},
+		"a check outside":                {nginx("auth-url: https://login.example.org/auth"), "different", "AET2307"},
+		"an external name":               {nginx() + external, "different", "AET2307"},
 		"an external name is refused":    {anIngress("shop", "aether") + anIngressClass("IngressNginx") + external, "unsupported", "AET2306"},
 		"an expired certificate":         {nginx() + aTLSSecret(t, "shop.example.com", -day), "identical", "AET1213"},
 		"an expiring opaque Secret":      {nginx() + strings.Replace(aTLSSecret(t, "shop.example.com", day), "kubernetes.io/tls", "Opaque", 1), "identical", "AET1212"},
@@ -130,7 +130,7 @@ func TestAssumedSettingsApply(t *testing.T) {
 		Gateway: configv1.GatewayParametersSpec{Backends: &configv1.BackendPolicy{AllowExternalNames: new(false)}},
 	}
 	result := translate(t, c, anIngress("shop", "nginx"))
-	if !result.Stubs[object.Key{Kind: object.Gateway, Namespace: "edge", Name: "web"}] || result.Verdicts[0].Verdict != analyze.Unsupported {
+	if !result.Stubs[object.Key{Kind: object.Gateway, Namespace: "edge", Name: "web"}] || result.Verdicts[1].Verdict != analyze.Unsupported {
 		t.Errorf("got %v with the stubs %v, want an unsupported Ingress on edge/web", result.Verdicts, result.Stubs)
 	}
 }

@@ -14,14 +14,12 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 )
-
-// nginxController is the spec.controller of the IngressClasses of ingress-nginx.
-const nginxController = "k8s.io/ingress-nginx"
 
 // assumedName is the name of the assumed objects, unless the input uses it.
 const assumedName = "assumed"
@@ -31,6 +29,8 @@ const assumedName = "assumed"
 type Assumption struct {
 	// Disabled leaves those Ingresses unserved. Standalone implies it.
 	Disabled bool
+	// Classes holds the sorted class names of an entry of Config.Planned. "" stands for no class.
+	Classes []string
 	// Namespace holds the parameters, the Gateway and the default backend. The default is the release namespace.
 	Namespace string
 	// Ingress is the class's parameters. The analysis sets the classes to serve. The default dialect is IngressNginx.
@@ -71,12 +71,12 @@ func (a *analysis) completeIngressClasses() {
 		}
 		at := object.Key{Kind: object.IngressParameters, Namespace: *ref.Namespace, Name: ref.Name}
 		if a.mayStub(at) {
-			note(k, at, "spec.parameters", fmt.Sprintf("the dialect %s and a Gateway with HTTP and HTTPS listeners", a.stubParameters(at).Dialect))
+			note(k, at, "spec.parameters", fmt.Sprintf("the dialect %s and a Gateway with HTTP and HTTPS listeners", a.stubParameters(at, a.c.Assumed).Dialect))
 		}
 		if parameters, is := a.objects[at].(*configv1.IngressParameters); is {
 			if gw := gatewayOf(at, &parameters.Spec); a.mayStub(gw) {
 				note(at, gw, "spec.gatewayRef", "that it has HTTP and HTTPS listeners for all hosts, and allows external names")
-				a.stubGateway(gw)
+				a.stubGateway(gw, a.c.Assumed)
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func (a *analysis) assumeIngressClass(served func(object.Key) bool) {
 		class, known := a.objects[object.Key{Kind: object.IngressClass, Name: name}].(*networkingv1.IngressClass)
 		switch {
 		case served(k):
-		case known && class.Spec.Controller != nginxController:
+		case known && !ingressnginx.IsClass(class, a.controllers):
 			a.report(k, code.IngressOfAnother, classPath(o), "is not analyzed, because IngressClass %s belongs to the controller %s", name, class.Spec.Controller)
 		case a.c.Assumed.Disabled || a.c.Standalone:
 			a.reportAs(k, code.IngressOfAnother, code.Warning, classPath(o), "no IngressClass of Aether serves Ingresses %s", describeClasses([]string{name}))
@@ -103,13 +103,26 @@ func (a *analysis) assumeIngressClass(served func(object.Key) bool) {
 			names[name] = true
 		}
 	}
-	if len(names) == 0 {
-		return
+	a.assumedClasses = key.Sorted(names, strings.Compare)
+	rest := a.c.Assumed
+	rest.Classes = a.assumedClasses
+	for _, as := range append(a.assumptions(), rest) {
+		as.Classes = slices.DeleteFunc(slices.Clone(as.Classes), func(name string) bool { return !names[name] })
+		for _, name := range as.Classes {
+			delete(names, name)
+		}
+		if len(as.Classes) > 0 {
+			a.stubClass(as)
+		}
 	}
-	list := key.Sorted(names, strings.Compare)
-	at := a.freeKey(object.IngressParameters, cmp.Or(a.c.Assumed.Namespace, a.c.ReleaseNamespace), assumedName)
-	spec := a.stubParameters(at)
-	spec.ServeWithoutClass, spec.AdditionalClasses = names[""], slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name == "" })
+}
+
+// stubClass creates an IngressClass with its parameters, and with its Gateway unless the input has that.
+func (a *analysis) stubClass(as Assumption) {
+	at := a.freeKey(object.IngressParameters, cmp.Or(as.Namespace, a.c.ReleaseNamespace), assumedName)
+	spec := a.stubParameters(at, as)
+	spec.ServeWithoutClass = slices.Contains(as.Classes, "")
+	spec.AdditionalClasses = slices.DeleteFunc(slices.Clone(as.Classes), func(name string) bool { return name == "" })
 	a.putStub(a.freeKey(object.IngressClass, "", assumedName), &networkingv1.IngressClass{Spec: networkingv1.IngressClassSpec{
 		Controller: configv1.IngressControllerName,
 		Parameters: &networkingv1.IngressClassParametersReference{
@@ -120,14 +133,14 @@ func (a *analysis) assumeIngressClass(served func(object.Key) bool) {
 	gw := gatewayOf(at, spec)
 	on := gw.String()
 	if a.objects[gw] == nil {
-		a.stubGateway(gw)
+		a.stubGateway(gw, as)
 		on += " with HTTP and HTTPS listeners for all hosts"
-		if ptr.Deref(a.assumedGatewayParameters().Backends.AllowExternalNames, false) {
+		if ptr.Deref(as.gatewayParameters().Backends.AllowExternalNames, false) {
 			on += " and backends.allowExternalNames"
 		}
 	}
 	a.findings = append(a.findings, Finding{Code: code.IngressClassAssumed, Severity: code.Info, Message: fmt.Sprintf(
-		"no IngressClass of Aether serves the Ingresses %s; assuming one with the dialect %s, and %s", describeClasses(list), spec.Dialect, on)})
+		"no IngressClass of Aether serves the Ingresses %s; assuming one with the dialect %s, and %s", describeClasses(as.Classes), spec.Dialect, on)})
 }
 
 // classPath returns the field that selects the class of an Ingress.
@@ -167,36 +180,32 @@ func (a *analysis) putStub(k object.Key, o object.Object) {
 }
 
 // stubParameters creates the assumed IngressParameters, and returns their spec.
-func (a *analysis) stubParameters(k object.Key) *configv1.IngressParametersSpec {
-	o := &configv1.IngressParameters{Spec: *a.c.Assumed.Ingress.DeepCopy()}
+func (a *analysis) stubParameters(k object.Key, as Assumption) *configv1.IngressParametersSpec {
+	o := &configv1.IngressParameters{Spec: *as.Ingress.DeepCopy()}
 	o.Spec.Dialect = cmp.Or(o.Spec.Dialect, configv1.IngressDialectNginx)
 	o.Spec.GatewayRef.Name = cmp.Or(o.Spec.GatewayRef.Name, gatewayv1.ObjectName(a.freeKey(object.Gateway, k.Namespace, assumedName).Name))
 	a.putStub(k, o)
 	return &o.Spec
 }
 
-func (a *analysis) assumedGatewayParameters() *configv1.GatewayParametersSpec {
-	spec := a.c.Assumed.Gateway.DeepCopy()
+func (as Assumption) gatewayParameters() *configv1.GatewayParametersSpec {
+	spec := as.Gateway.DeepCopy()
 	spec.Backends = cmp.Or(spec.Backends, &configv1.BackendPolicy{})
 	spec.Backends.AllowExternalNames = cmp.Or(spec.Backends.AllowExternalNames, new(true))
 	return spec
 }
 
 // stubGateway creates a Gateway that can serve every Ingress, with its class, parameters and default certificate.
-func (a *analysis) stubGateway(k object.Key) {
+func (a *analysis) stubGateway(k object.Key, as Assumption) {
 	class := object.Key{Kind: object.GatewayClass, Name: DefaultClass}
 	if o, is := a.objects[class].(*gatewayv1.GatewayClass); !is || string(o.Spec.ControllerName) != a.c.ControllerName {
 		class = a.freeKey(object.GatewayClass, "", assumedName) // a stub under the default name would hide that it is missing
 		a.addStub(reference{To: class})
 	}
 	parameters, certificate := a.freeKey(object.GatewayParameters, k.Namespace, k.Name), a.freeKey(object.Secret, k.Namespace, k.Name+"-default-certificate")
-	a.putStub(parameters, &configv1.GatewayParameters{Spec: *a.assumedGatewayParameters()})
+	a.putStub(parameters, &configv1.GatewayParameters{Spec: *as.gatewayParameters()})
 	a.addStub(reference{To: certificate})
 	a.assumedParameters = append(a.assumedParameters, parameters)
-	all := &gatewayv1.AllowedRoutes{Namespaces: &gatewayv1.RouteNamespaces{From: new(gatewayv1.NamespacesFromAll)}}
-	tls := &gatewayv1.ListenerTLSConfig{
-		Mode: new(gatewayv1.TLSModeTerminate), CertificateRefs: []gatewayv1.SecretObjectReference{{Name: gatewayv1.ObjectName(certificate.Name)}},
-	}
 	a.putStub(k, &gatewayv1.Gateway{
 		ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(a.c.Now)}, // the Gateways of a cluster keep their precedence
 		Spec: gatewayv1.GatewaySpec{
@@ -205,10 +214,17 @@ func (a *analysis) stubGateway(k object.Key) {
 				ParametersRef: &gatewayv1.LocalParametersReference{Group: configv1.GroupName, Kind: gatewayv1.Kind(object.GatewayParameters), Name: parameters.Name},
 			},
 			AllowedListeners: &gatewayv1.AllowedListeners{Namespaces: &gatewayv1.ListenerNamespaces{From: new(gatewayv1.NamespacesFromAll)}},
-			Listeners: []gatewayv1.Listener{
-				{Name: "http", Protocol: gatewayv1.HTTPProtocolType, Port: 80, AllowedRoutes: all},
-				{Name: "https", Protocol: gatewayv1.HTTPSProtocolType, Port: 443, AllowedRoutes: all, TLS: tls},
-			},
+			Listeners:        IngressListeners(gatewayv1.SecretObjectReference{Name: gatewayv1.ObjectName(certificate.Name)}),
 		},
 	})
+}
+
+// IngressListeners returns the listeners of a Gateway that can serve every Ingress and the routes that replace it.
+func IngressListeners(certificate gatewayv1.SecretObjectReference) []gatewayv1.Listener {
+	all := &gatewayv1.AllowedRoutes{Namespaces: &gatewayv1.RouteNamespaces{From: new(gatewayv1.NamespacesFromAll)}}
+	tls := &gatewayv1.ListenerTLSConfig{Mode: new(gatewayv1.TLSModeTerminate), CertificateRefs: []gatewayv1.SecretObjectReference{certificate}}
+	return []gatewayv1.Listener{
+		{Name: "http", Protocol: gatewayv1.HTTPProtocolType, Port: 80, AllowedRoutes: all},
+		{Name: "https", Protocol: gatewayv1.HTTPSProtocolType, Port: 443, AllowedRoutes: all, TLS: tls},
+	}
 }

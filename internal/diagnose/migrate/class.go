@@ -4,79 +4,77 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/ingress"
-	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/report"
 )
 
-// The default names. The Helm chart creates the Gateway. The others differ from its names, so that they replace nothing.
-const (
-	chartGateway = "aether-ingress"
-	className    = "aether-nginx"
-)
-
-// class is the conversion of the controller's ConfigMap.
+// class is the conversion of one controller.
 type class struct {
 	source
-	settings *nginx.Settings // nil if no ConfigMap is converted
-	gateway  key.Name
-	existing *configv1.IngressParameters // the parameters of Aether's class in the input, if any
+	controller *ingressnginx.Controller
+	gateway    key.Name
+	newGateway bool                           // the result has the Gateway
+	existing   *configv1.IngressParameters    // a copy of the parameters of the Gateway's class in the input, if any
+	served     bool                           // those parameters serve the controller already
+	spec       configv1.IngressParametersSpec // the parameters of a new class
+	names      []string                       // the class names to serve; "" stands for no class
+	findings   Result                         // the notes for the controller's objects and Ingresses
 }
 
-// prepareClass converts the ConfigMap, and returns the documents as they are once the result is applied. It sets
-// the assumptions of c for a missing class or Gateway.
-func prepareClass(c *Config, documents []analyze.Document) (*class, []analyze.Document, error) {
-	x := &class{gateway: c.Gateway}
-	existing := slices.IndexFunc(documents, func(d analyze.Document) bool {
-		p, is := d.Object.(*configv1.IngressParameters)
-		return is && p.Spec.Dialect == configv1.IngressDialectNginx && (c.Gateway == key.Name{} || c.Gateway == gatewayOf(p))
-	})
-	if existing >= 0 {
-		x.existing = documents[existing].Object.(*configv1.IngressParameters)
-		x.gateway = gatewayOf(x.existing)
-	}
-	x.gateway = cmp.Or(x.gateway, key.Name{Namespace: c.Analysis.ReleaseNamespace, Name: chartGateway})
-	x.name = key.Name{Namespace: x.gateway.Namespace, Name: className}
-	assumed := &c.Analysis.Assumed
-	assumed.Namespace, assumed.Ingress.GatewayRef.Name = x.gateway.Namespace, gatewayv1.ObjectName(x.gateway.Name)
-	if err := x.read(c, documents); err != nil || x.settings == nil {
-		return x, documents, err
-	}
-	assumed.Gateway = x.settings.Gateway
-	if x.apply(&assumed.Ingress); existing >= 0 {
-		x.existing = x.existing.DeepCopy()
+// add converts the settings of a controller, and applies them to the documents and the assumptions.
+func (p *plan) add(x *class) {
+	c, analysis := x.controller, &p.config.Analysis
+	p.classes = append(p.classes, x)
+	x.Subject = c.Key().String()
+	x.report()
+	p.limitNames(x)
+	assumed := assumeOn(x.gateway, analyze.Assumption{Classes: c.Classes, Ingress: analysis.Assumed.Ingress, Gateway: c.Settings.Gateway})
+	x.apply(&assumed.Ingress)
+	x.spec = assumed.Ingress
+	analysis.Planned = append(analysis.Planned, assumed)
+	if x.existing != nil {
 		x.apply(&x.existing.Spec)
-		documents[existing].Object = x.existing
+		p.replace(keyOf(object.IngressParameters, x.existing), x.existing)
 	}
-	for _, o := range x.policies() { // they replace those of an earlier run
-		k := object.Key{Kind: object.Kind(o.GetObjectKind().GroupVersionKind().Kind), Namespace: o.GetNamespace(), Name: o.GetName()}
-		documents = append(slices.DeleteFunc(documents, func(d analyze.Document) bool { return d.Key == k }), analyze.Document{Key: k, Object: o})
-		x.Objects = append(x.Objects, o)
+	x.Objects = x.policies()
+	for _, o := range x.Objects { // they replace those of an earlier run
+		p.replace(keyOf(object.Kind(o.GetObjectKind().GroupVersionKind().Kind), o), o)
 	}
-	return x, documents, nil
 }
 
-func gatewayOf(p *configv1.IngressParameters) key.Name {
-	return key.Name{Namespace: p.Namespace, Name: string(p.Spec.GatewayRef.Name)}
+func (p *plan) replace(k object.Key, o object.Object) {
+	p.documents = slices.DeleteFunc(p.documents, func(d analyze.Document) bool { return d.Key == k })
+	p.documents = append(p.documents, analyze.Document{Key: k, Object: o})
+}
+
+// assumeOn returns an assumption with the given Gateway.
+func assumeOn(gateway key.Name, as analyze.Assumption) analyze.Assumption {
+	as.Namespace = gateway.Namespace
+	as.Ingress.GatewayRef.Name = gatewayv1.ObjectName(gateway.Name)
+	return as
+}
+
+// serves reports whether the existing parameters serve a class name.
+func (x *class) serves(name string) bool {
+	spec := deref(x.existing).Spec
+	return slices.Contains(spec.AdditionalClasses, name) || name == "" && spec.ServeWithoutClass
 }
 
 // apply adds the converted settings to the parameters of a class.
 func (x *class) apply(spec *configv1.IngressParametersSpec) {
-	own := &x.settings.Ingress
+	own := &x.controller.Settings.Ingress
 	spec.Dialect, spec.StrictTransportSecurity = own.Dialect, cmp.Or(own.StrictTransportSecurity, spec.StrictTransportSecurity)
+	spec.AnnotationPrefix = cmp.Or(spec.AnnotationPrefix, own.AnnotationPrefix)
 	if !strings.Contains(spec.CommonSnippet, own.CommonSnippet) {
 		spec.CommonSnippet = own.CommonSnippet + spec.CommonSnippet
 	}
@@ -86,79 +84,45 @@ func (x *class) apply(spec *configv1.IngressParametersSpec) {
 	spec.DefaultAnnotations = defaults
 }
 
-// read finds and reads the ConfigMap.
-func (x *class) read(c *Config, documents []analyze.Document) error {
-	found, inputs := []key.Name{c.ConfigMap}, map[key.Name]*corev1.ConfigMap{}
-	var recognized []key.Name
-	for _, d := range documents {
-		if o, is := d.Object.(*corev1.ConfigMap); is {
-			n := key.Name{Namespace: o.Namespace, Name: o.Name}
-			if inputs[n] = o; nginx.IsControllerConfigMap(o) {
-				recognized = appendNew(recognized, n)
-			}
+func (x *class) report() {
+	for _, f := range x.controller.Findings {
+		switch f.Effect {
+		case ingressnginx.Converted: // the result has the objects or the steps
+		case ingressnginx.Harmless:
+			x.addFinding(Info, f)
+		case ingressnginx.Unsupported:
+			x.closed = true
+			f.Message += "; it could restrict access, so all paths answer 503 until you leave it out with --ignore-key"
+			x.addFinding(Error, f)
+		case ingressnginx.Differs, ingressnginx.Unknown, ingressnginx.Exposes:
+			x.addFinding(Warning, f)
 		}
 	}
-	fetch := c.FetchConfigMap
-	if fetch == nil {
-		fetch = func(n key.Name) (*corev1.ConfigMap, error) { return inputs[n], nil }
-	}
-	if c.ConfigMap == (key.Name{}) {
-		found = recognized
-	}
-	switch {
-	case len(found) == 0 && x.existing == nil:
-		x.note(Warning, "", "found no ConfigMap of ingress-nginx, so its default settings are assumed; add it to the input, or name it with --configmap")
-		return nil
-	case c.ConfigMap == (key.Name{}) && x.existing != nil:
-		return nil
-	case len(found) > 1:
-		return fmt.Errorf("found the ConfigMaps of several controllers (%s and %s); choose one with --configmap", found[0], found[1])
-	}
-	o, err := fetch(found[0])
-	if err != nil {
-		return fmt.Errorf("read ConfigMap %s: %w", found[0], err)
-	} else if o == nil {
-		return fmt.Errorf("found no ConfigMap %s", found[0])
-	}
-	x.Subject = found[0].Object(object.ConfigMap).String()
-	data := maps.Clone(o.Data)
-	for _, name := range c.IgnoredKeys {
-		if _, has := data[name]; !has {
-			return fmt.Errorf("ConfigMap %s has no key %q to ignore", found[0], name)
-		}
-		delete(data, name)
-	}
-	x.settings = nginx.ReadConfigMap(data, fetch)
-	x.report()
-	return nil
 }
 
-func (x *class) report() {
-	for _, p := range x.settings.Findings {
-		switch p.Reason {
-		case report.ReasonUnsupportedSetting:
-			x.closed = true
-			x.note(Error, p.Field, "%s; it could restrict access, so all paths answer 503 until you leave it out with --ignore-key", p.Message)
-		case report.ReasonSettingIgnored:
-			x.note(Info, p.Field, "%s", p.Message)
-		default:
-			x.note(Warning, p.Field, "%s", p.Message)
-		}
+// addFinding adds a note to the section of the finding's object.
+func (x *class) addFinding(severity Severity, f ingressnginx.Finding) {
+	subject := f.Object.String()
+	i := slices.IndexFunc(x.findings, func(s Section) bool { return s.Subject == subject })
+	if i < 0 {
+		i = len(x.findings)
+		x.findings = append(x.findings, Section{Subject: subject})
 	}
+	x.findings[i].note(severity, f.Field, "%s", f.Message)
 }
 
 // policies returns the policies for the whole Gateway.
 func (x *class) policies() (list []object.Object) {
 	targets := []gatewayv1.LocalPolicyTargetReferenceWithSectionName{targetRef(object.Gateway, x.gateway.Name)}
-	if ranges := x.settings.Blocked; len(ranges) > 0 {
-		k := object.Key{Kind: object.AuthPolicy, Namespace: x.name.Namespace, Name: className + "-blocked"}
+	if ranges := x.controller.Settings.Blocked; len(ranges) > 0 {
+		k := object.Key{Kind: object.AuthPolicy, Namespace: x.name.Namespace, Name: x.name.Name + "-blocked"}
 		list = append(list, identify(k, &configv1.AuthPolicy{Spec: configv1.AuthPolicySpec{TargetRefs: targets, Binding: true, ClientIP: &configv1.ClientIPFilter{Deny: ranges}}}))
 	}
-	if check := x.settings.External; check != nil {
+	if check := x.controller.Settings.External; check != nil {
 		x.grantService(object.AuthPolicy, check.BackendRef)
 		list = append(list, identify(x.name.Object(object.AuthPolicy), &configv1.AuthPolicy{Spec: configv1.AuthPolicySpec{TargetRefs: targets, Merge: true, External: check}}))
 	}
-	if compression := x.settings.Compression; compression != nil {
+	if compression := x.controller.Settings.Compression; compression != nil {
 		list = append(list, identify(x.name.Object(configv1.KindTrafficPolicy), &trafficv1.TrafficPolicy{Spec: trafficv1.TrafficPolicySpec{TargetRefs: targets, Merge: true, Compression: compression}}))
 	}
 	if len(list) > 0 {
@@ -167,68 +131,52 @@ func (x *class) policies() (list []object.Object) {
 	return list
 }
 
-// classSection completes the objects for the ConfigMap. It only shows those that exist already.
-func (m *migration) classSection(x *class) (Section, error) {
-	if x.settings == nil {
-		return x.Section, nil
-	}
+// classSections completes the objects for a controller. It only shows those that exist already.
+func (m *migration) classSections(x *class) (Result, error) {
+	m.addGateway(x)
+	m.addStreams(x)
+	x.addClass()
 	x.Objects = append(m.grantObjects(&x.source), x.Objects...)
-	parameters := m.gatewayParameters(x)
-	if k, _ := m.parametersOf(x.gateway); parameters != nil && m.translation.Documents[k] != nil {
-		x.Merge = append(x.Merge, identify(k, parameters))
-	} else if parameters != nil {
-		x.Objects = append(x.Objects, identify(x.name.Object(object.GatewayParameters), parameters))
-		x.note(Warning, "", "name GatewayParameters %s in spec.infrastructure.parametersRef of Gateway %s, or merge them into its own", className, x.gateway)
-	}
-	if x.existing != nil {
-		k := object.Key{Kind: object.IngressParameters, Namespace: x.existing.Namespace, Name: x.existing.Name}
-		x.Merge = append(x.Merge, identify(k, &configv1.IngressParameters{Spec: x.existing.Spec}))
-	} else {
-		x.Objects = append(x.Objects, m.classObjects(x)...)
-	}
 	if len(x.Merge) > 0 {
 		x.note(Warning, "", "these objects exist already; merge the settings into them:")
 	}
 	problem, err := m.config.problem(slices.Concat(x.Objects, x.Merge))
 	if problem != "" {
-		return Section{}, fmt.Errorf("%s gives an invalid object; correct the key, or leave it out with --ignore-key: %s", x.Subject, problem)
+		return nil, fmt.Errorf("%s gives an invalid object; correct the setting, or leave out its key with --ignore-key: %s", x.Subject, problem)
 	}
-	return x.Section, err
+	return append(x.findings, x.Section), err
 }
 
-// gatewayParameters returns the converted settings of the Gateway, or nil if there are none.
-func (m *migration) gatewayParameters(x *class) *configv1.GatewayParameters {
-	spec := x.settings.Gateway.DeepCopy()
-	if deref(m.gateways[x.gateway]).externalNames {
-		spec.Backends = cmp.Or(spec.Backends, &configv1.BackendPolicy{})
-		spec.Backends.AllowExternalNames = new(true)
+// addClass adds a class that serves the same Ingresses as the controller, or extends the existing one.
+func (x *class) addClass() {
+	spec := x.spec
+	if x.existing != nil {
+		spec = x.existing.Spec
 	}
-	if reflect.ValueOf(*spec).IsZero() {
-		return nil
-	}
-	return &configv1.GatewayParameters{Spec: *spec}
-}
-
-// classObjects returns a class that serves the same Ingresses as ingress-nginx, and leaves their status to it.
-func (m *migration) classObjects(x *class) []object.Object {
-	spec := m.config.Analysis.Assumed.Ingress
-	spec.PublishStatus = new(false)
-	for _, k := range key.Sorted(m.expansions, object.Key.Compare) {
-		switch name := ingress.ClassName(m.objects[k].(*networkingv1.Ingress)); {
-		case !m.translation.Stubs[object.Key{Kind: object.IngressClass, Name: m.expansions[k].Class.Name}]:
-		case name == "":
+	for _, name := range x.names {
+		if name == "" {
 			spec.ServeWithoutClass = true
-		default:
-			spec.AdditionalClasses = appendNew(spec.AdditionalClasses, name)
+			continue
 		}
+		spec.AdditionalClasses = appendNew(spec.AdditionalClasses, name)
+		x.note(Info, "", "keep IngressClass %s when you uninstall ingress-nginx; other webhooks can require it, and it may be the default class", name)
 	}
-	if len(m.expansions) == 0 {
-		spec.AdditionalClasses = []string{"nginx"}
+	if !x.served && len(x.names) > 0 {
+		spec.PublishStatus = new(false)
+		x.note(Info, "", "the IngressParameters leave the status of Ingresses to ingress-nginx; set publishStatus to true when you switch")
 	}
-	x.note(Info, "", "IngressParameters %s leaves the status of Ingresses to ingress-nginx; set publishStatus to true when you switch", x.name)
+	switch {
+	case x.existing != nil:
+		x.Merge = append(x.Merge, identify(keyOf(object.IngressParameters, x.existing), &configv1.IngressParameters{Spec: spec}))
+	case len(x.names) > 0:
+		x.Objects = append(x.Objects, x.classObjects(spec)...)
+	}
+}
+
+func (x *class) classObjects(spec configv1.IngressParametersSpec) []object.Object {
 	return []object.Object{
 		identify(x.name.Object(object.IngressParameters), &configv1.IngressParameters{Spec: spec}),
-		identify(object.Key{Kind: object.IngressClass, Name: className}, &networkingv1.IngressClass{Spec: networkingv1.IngressClassSpec{
+		identify(object.Key{Kind: object.IngressClass, Name: x.name.Name}, &networkingv1.IngressClass{Spec: networkingv1.IngressClassSpec{
 			Controller: configv1.IngressControllerName,
 			Parameters: &networkingv1.IngressClassParametersReference{
 				APIGroup: new(configv1.GroupName), Kind: configv1.KindIngressParameters, Namespace: &x.name.Namespace, Name: x.name.Name,

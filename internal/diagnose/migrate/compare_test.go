@@ -231,9 +231,9 @@ type comparison struct {
 
 func newComparison(t *testing.T, c Config, documents []analyze.Document) *comparison {
 	x := &comparison{config: c, documents: documents, requests: generate(documents)}
-	class, prepared, err := prepareClass(&x.config, slices.Clone(documents))
+	p, err := newPlan(&x.config, documents)
 	must.NoError(t, err)
-	x.gateway = class.gateway
+	x.gateway = p.gateway
 	for _, d := range documents {
 		if p, is := d.Object.(*configv1.IngressParameters); is {
 			x.gateway = gatewayOf(p)
@@ -241,8 +241,10 @@ func newComparison(t *testing.T, c Config, documents []analyze.Document) *compar
 	}
 	x.installed = load(t, fmt.Sprintf(chartGatewayManifest, x.gateway.Namespace, x.gateway.Name), 0)
 	parameters := &x.installed[0].Object.(*configv1.GatewayParameters).Spec
-	parameters.Clients = x.config.Analysis.Assumed.Gateway.Clients
-	x.before = evaluate(t, x.translate(t, prepared), x.gateway, x.requests)
+	for _, class := range p.classes {
+		parameters.Clients = class.controller.Settings.Gateway.Clients
+	}
+	x.before = evaluate(t, x.translate(t, p.documents), x.gateway, x.requests)
 	return x
 }
 
@@ -300,7 +302,7 @@ func TestRoutesServeRequestsLikeTheirIngresses(t *testing.T) {
 			after := x.translate(t, documents)
 			x.check(t, after, name != "errors")
 			for _, f := range after.Findings {
-				if f.Severity.AtLeast(code.Warning) {
+				if f.Severity.AtLeast(code.Warning) && f.Code != code.ControllerDiffers { // the ConfigMap stays in the input
 					t.Errorf("analyze reports %+v", f)
 				}
 			}

@@ -2,8 +2,7 @@ package migrate
 
 import (
 	"reflect"
-
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+	"slices"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
@@ -19,13 +18,12 @@ type needs struct {
 
 // parametersOf returns the key of a Gateway's parameters, and their settings if the input has them.
 func (m *migration) parametersOf(name key.Name) (object.Key, configv1.GatewayParametersSpec) {
+	if o := m.plan.gatewayParameters(name); o != nil {
+		return keyOf(object.GatewayParameters, o), o.Spec
+	}
 	k := name.Object(object.GatewayParameters)
-	gw, _ := m.objects[name.Object(object.Gateway)].(*gatewayv1.Gateway)
-	if ref := deref(deref(gw).Spec.Infrastructure).ParametersRef; ref != nil && !m.translation.Stubs[name.Object(object.Gateway)] {
+	if ref := deref(m.plan.gatewaySpec(name).Infrastructure).ParametersRef; ref != nil {
 		k.Name = ref.Name
-		if o, is := m.objects[k].(*configv1.GatewayParameters); is && !m.translation.Stubs[k] {
-			return k, o.Spec
-		}
 	}
 	return k, configv1.GatewayParametersSpec{}
 }
@@ -34,7 +32,8 @@ func (m *migration) parametersOf(name key.Name) (object.Key, configv1.GatewayPar
 func (m *migration) gatewaySections() (list Result) {
 	for _, name := range key.Sorted(m.gateways, key.Name.Compare) {
 		s, n := Section{Subject: name.Object(object.Gateway).String()}, m.gateways[name]
-		if m.translation.Stubs[name.Object(object.Gateway)] {
+		printed := slices.ContainsFunc(m.plan.classes, func(x *class) bool { return x.newGateway && x.gateway == name })
+		if m.translation.Stubs[name.Object(object.Gateway)] && !printed {
 			s.note(Info, "", "is not in the input; the routes need its listeners http and https, and it must allow their namespaces in allowedRoutes and allowedListeners")
 		}
 		k, has := m.parametersOf(name)

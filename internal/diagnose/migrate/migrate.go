@@ -11,12 +11,12 @@ import (
 	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/ingress/nginx"
@@ -34,15 +34,11 @@ type Config struct {
 	Ingresses []key.Name
 	// Gateway is the parent of the routes. The default is the Gateway of the Ingress's class, or else the chart's.
 	Gateway key.Name
-	// ParametersMerged means that the GatewayParameters have the client certificate settings of the result.
+	// ParametersMerged means that the GatewayParameters have the result's settings for client certificates and the Service.
 	ParametersMerged bool
 
-	// ConfigMap names the ConfigMap of ingress-nginx. By default it is looked for, unless Aether has an IngressClass.
-	ConfigMap key.Name
-	// IgnoredKeys are keys of that ConfigMap to leave out.
-	IgnoredKeys []string
-	// FetchConfigMap returns a whole ConfigMap, or nil if it does not exist. If it is nil, the documents are whole.
-	FetchConfigMap func(key.Name) (*corev1.ConfigMap, error)
+	// Choices selects a controller. By default, all are converted whose classes Aether does not serve.
+	ingressnginx.Choices
 
 	// Load validates manifests as an API server would.
 	Load func(manifests []byte) ([]analyze.Document, error)
@@ -56,6 +52,7 @@ func (c *Config) selects(k object.Key) bool {
 // migration holds the state of one call to Run.
 type migration struct {
 	config      *Config
+	plan        *plan
 	translation *analyze.Translation
 	objects     map[object.Key]object.Object
 	view        routing.View
@@ -71,25 +68,25 @@ type migration struct {
 	gateways  map[key.Name]*needs
 }
 
-// Run converts the selected Ingresses, and the ConfigMap of their controller.
+// Run converts the selected Ingresses, and their controllers.
 func Run(c Config, documents []analyze.Document) (result Result, err error) {
 	documents = withoutEarlierResults(&c, documents)
-	class, documents, err := prepareClass(&c, documents)
+	p, err := newPlan(&c, documents)
 	if err != nil {
 		return nil, err
 	}
-	t, err := analyze.Translate(c.Analysis, documents)
+	t, err := analyze.Translate(c.Analysis, p.documents)
 	if err != nil {
 		return nil, err
 	}
 	m := &migration{
-		config: &c, translation: t, objects: t.Objects, languages: newLanguages(), policies: indexPolicies(t.Objects),
+		config: &c, plan: p, translation: t, objects: t.Objects, languages: newLanguages(), policies: indexPolicies(t.Objects),
 		expansions: map[object.Key]route.Expansion{}, remaining: map[key.Host][]table.Entry{}, selected: map[object.Key]*source{},
 		listeners: map[key.Host]*listener{}, names: map[object.Key]bool{}, gateways: map[key.Name]*needs{},
 	}
 	t.Graph.Inspect(func(v routing.View) {
 		m.view = v
-		result, err = m.run(class, documents)
+		result, err = m.run(p.documents)
 	})
 	return result, err
 }
@@ -107,13 +104,13 @@ func withoutEarlierResults(c *Config, documents []analyze.Document) []analyze.Do
 	})
 }
 
-func (m *migration) run(class *class, documents []analyze.Document) (Result, error) {
+func (m *migration) run(documents []analyze.Document) (Result, error) {
 	skipped, err := m.selectIngresses(documents)
 	if err != nil {
 		return nil, err
 	}
-	if len(m.sources)+len(skipped) == 0 && class.settings == nil {
-		return nil, errors.New("found no Ingress to convert, and no ConfigMap of ingress-nginx whose class Aether does not serve yet; name one with --configmap")
+	if len(m.sources)+len(skipped)+len(m.plan.classes) == 0 {
+		return nil, errors.New("found no Ingress to convert, and no controller of ingress-nginx whose class Aether does not serve yet; name its ConfigMap with --configmap")
 	}
 	if err := m.checkListenerSets(); err != nil {
 		return nil, err
@@ -128,12 +125,14 @@ func (m *migration) run(class *class, documents []analyze.Document) (Result, err
 	}
 	for _, at := range key.Sorted(hosts, key.Host.Compare) {
 		v := m.virtualHost(at, hosts[at])
-		v.hasClass = class.existing != nil || class.settings != nil
+		v.hasClass = m.plan.hasClass(at.Table.Gateway)
 		v.convert()
 	}
-	var sections Result
+	m.closeMixedClasses()
+	var classes, sections Result
 	for _, in := range m.sources {
-		if in.closed = class.closed; in.closed {
+		if class := m.plan.classOf(in.object); class != nil && class.closed {
+			in.closed = true
 			in.note(Error, "", "all rules answer 503, because %s has a restriction that is not converted", class.Subject)
 		}
 		if err := m.convert(in); err != nil {
@@ -141,8 +140,27 @@ func (m *migration) run(class *class, documents []analyze.Document) (Result, err
 		}
 		sections = append(sections, in.Section)
 	}
-	settings, err := m.classSection(class)
-	return slices.Concat(Result{m.general(), settings}, m.gatewaySections(), skipped, sections), err
+	for _, class := range m.plan.classes {
+		own, err := m.classSections(class)
+		if err != nil {
+			return nil, err
+		}
+		classes = append(classes, own...)
+	}
+	return slices.Concat(Result{m.general(), m.unknowns()}, classes, m.gatewaySections(), skipped, sections), nil
+}
+
+// unknowns returns the notes for the controllers that the input may lack.
+func (m *migration) unknowns() (s Section) {
+	for _, kind := range []object.Kind{ingressnginx.Deployment, ingressnginx.DaemonSet} {
+		if why, unlisted := m.config.Analysis.Unlisted[kind]; unlisted {
+			s.note(Warning, "", "the kind %s cannot be listed: %s", kind, why)
+		}
+	}
+	if slices.ContainsFunc(m.sources, func(in *source) bool { return m.isAssumed(m.expansions[in.key()]) && m.plan.classOf(in.object) == nil }) {
+		s.note(Warning, "", "found no controller of ingress-nginx, so its flags, ConfigMap and Service are unknown, and the defaults are assumed; add it to the input, or name its ConfigMap with --configmap")
+	}
+	return s
 }
 
 func (m *migration) sites() (list []*site) {
@@ -155,7 +173,7 @@ func (m *migration) sites() (list []*site) {
 // selectIngresses sets the sources, and returns a section for each document that cannot be converted.
 func (m *migration) selectIngresses(documents []analyze.Document) (skipped Result, err error) {
 	for _, n := range m.config.Ingresses {
-		if k := n.Object(object.Ingress); m.translation.Documents[k] == nil || !m.config.selects(k) {
+		if k := n.Object(object.Ingress); m.translation.Documents[k] == nil && !slices.Contains(m.plan.withheld, k) || !m.config.selects(k) {
 			return nil, fmt.Errorf("found no Ingress %s", n)
 		}
 	}
@@ -178,6 +196,8 @@ func (m *migration) selectIngresses(documents []analyze.Document) (skipped Resul
 		case !served:
 			s.note(map[bool]Severity{false: Info, true: Error}[len(m.config.Ingresses) > 0], "", "is not converted, because it belongs to another controller")
 			skipped = append(skipped, s)
+		case m.isAssumed(x) && !m.plan.covers(o):
+			skipped = append(skipped, m.unplanned(o))
 		case x.Class.Invalid == "" && m.config.Gateway != (key.Name{}) && x.Class.Gateway() != m.config.Gateway:
 			return nil, fmt.Errorf("IngressClass %s serves %s on Gateway %s; omit --gateway, so that its routes keep the address", x.Class.Name, k, x.Class.Gateway())
 		default:

@@ -130,6 +130,8 @@ func only(names ...string) (list []key.Name) {
 
 const configMap = "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: ingress-nginx-controller, namespace: edge}\ndata: "
 
+func onGateway(c *Config) { c.Gateway = key.Name{Namespace: "edge", Name: "web"} }
+
 func TestNotes(t *testing.T) {
 	closed, allow := "statusCode: 503", map[string]string{"allowlist-source-range": "10.0.0.0/8"}
 	clients := oneIngress("web", map[string]string{"auth-tls-secret": "shop/ca"}, "/")
@@ -141,7 +143,6 @@ spec:
   gatewayClassName: coxswain
   listeners: [{name: plain, port: 80, protocol: HTTP}, {name: tls, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: default}]}}]
 `
-	onGateway := func(c *Config) { c.Gateway = key.Name{Namespace: "edge", Name: "web"} }
 	for name, c := range map[string]struct {
 		input     string
 		change    func(*Config)
@@ -217,11 +218,12 @@ func TestBadSelections(t *testing.T) {
 		input  string
 		change func(*Config)
 	}{
-		"found no Ingress shop/other": {web, func(c *Config) { c.Ingresses = only("other") }},
-		"found no Ingress to convert": {web, func(c *Config) { c.Namespace = "other" }},
-		"found no ConfigMap a/b":      {web, func(c *Config) { c.ConfigMap = key.Name{Namespace: "a", Name: "b"} }},
-		`has no key "hsts"`:           {web + configMap + "{}\n", func(c *Config) { c.IgnoredKeys = []string{"hsts"} }},
-		"several controllers":         {web + configMap + "{}\n" + strings.Replace(configMap, "edge", "inner", 1) + "{}\n", func(*Config) {}},
+		"found no Ingress shop/other":  {web, func(c *Config) { c.Ingresses = only("other") }},
+		"found no Ingress to convert":  {web, func(c *Config) { c.Namespace = "other" }},
+		"found no ConfigMap a/b":       {web, func(c *Config) { c.ConfigMap = key.Name{Namespace: "a", Name: "b"} }},
+		`has no key "hsts"`:            {web + configMap + "{}\n", func(c *Config) { c.IgnoredKeys = []string{"hsts"} }},
+		"several controllers":          {web + configMap + "{}\n" + strings.Replace(configMap, "edge", "inner", 1) + "{}\n", onGateway},
+		"--class needs one controller": {web, func(c *Config) { c.Classes = []string{"nginx"} }},
 		"add that Gateway": {web + `---
 apiVersion: gateway.networking.k8s.io/v1
 kind: ListenerSet

@@ -26,11 +26,11 @@ const Annotation = "config.aether.io/migrated-from"
 // annotations is the field for a note that concerns no single annotation.
 const annotations = "metadata.annotations"
 
-// source is an object that is converted: a selected Ingress, or the controller's ConfigMap.
+// source is an object that is converted: a selected Ingress, or a controller.
 type source struct {
 	Section
 	name    key.Name
-	object  *networkingv1.Ingress // nil for the ConfigMap
+	object  *networkingv1.Ingress // nil for a controller
 	sites   []*site
 	guarded map[[2]string]bool // by host and rule name: see [rule]
 	closed  bool               // all rules must answer 503

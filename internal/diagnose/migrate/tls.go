@@ -105,7 +105,7 @@ func (m *migration) addListener(l *listener) {
 		set := &gatewayv1.ListenerSet{Spec: gatewayv1.ListenerSetSpec{ParentRef: gatewayv1.ParentGatewayReference{Name: gatewayv1.ObjectName(gw.Name), Namespace: in.namespaceOf(gw)}}}
 		m.name(in, object.ListenerSet, in.name, set)
 		in.sets = append(in.sets, set)
-		m.checkAllowedListeners(in, gw)
+		m.checkAllowedListeners(in, gw, "spec.tls")
 	}
 	base := strings.Replace(at.Host, "*", "wildcard", 1)
 	l.set, l.name = in.sets[len(in.sets)-1], gatewayv1.SectionName(base)
@@ -123,16 +123,16 @@ func (m *migration) labelsOf(namespace string) labels.Set {
 	return set
 }
 
-func (m *migration) checkAllowedListeners(in *source, name key.Name) {
+func (m *migration) checkAllowedListeners(in *source, name key.Name, field string) {
 	gw, _ := m.objects[name.Object(object.Gateway)].(*gatewayv1.Gateway)
 	allowed := deref(deref(deref(gw).Spec.AllowedListeners).Namespaces)
 	selector, err := metav1.LabelSelectorAsSelector(allowed.Selector)
 	switch from := deref(allowed.From); {
-	case m.translation.Stubs[name.Object(object.Gateway)], from == gatewayv1.NamespacesFromAll:
+	case gw == nil, m.translation.Stubs[name.Object(object.Gateway)], from == gatewayv1.NamespacesFromAll:
 	case from == gatewayv1.NamespacesFromSame && name.Namespace == in.name.Namespace:
 	case from == gatewayv1.NamespacesFromSelector && err == nil && selector.Matches(m.labelsOf(in.name.Namespace)):
 	default:
-		in.note(Error, "spec.tls", "Gateway %s does not accept the ListenerSet; allow namespace %s in its spec.allowedListeners", name, in.name.Namespace)
+		in.note(Error, field, "Gateway %s does not accept the ListenerSet; allow namespace %s in its spec.allowedListeners", name, in.name.Namespace)
 	}
 }
 

@@ -5,8 +5,11 @@ import "aether.io/aether/internal/model/object"
 // Ingress codes that the analyzer refers to by name.
 const (
 	IngressExternalName ID = "AET2307"
+	IngressRestricted   ID = "AET2308"
 	IngressOfAnother    ID = "AET2310"
 	IngressClassAssumed ID = "AET2311"
+	IngressClassMissing ID = "AET2312"
+	IngressClusterIP    ID = "AET2313"
 	IngressVerdict      ID = "AET2320"
 	IngressSummary      ID = "AET2321"
 )
@@ -53,8 +56,13 @@ func ingresses() []Code {
 		},
 		{
 			ID: IngressExternalName, Severity: Warning, Title: "an Ingress needs a Gateway that allows external names",
-			Meaning: "The Ingress uses a Service of type ExternalName, or an auth-url outside the cluster. The analysis assumed a Gateway that allows this. By default, a Gateway does not, and the affected paths answer 503.",
+			Meaning: "The Ingress uses a Service of type ExternalName, or an auth-url outside the cluster. The analysis assumed a Gateway that allows this. By default, a Gateway does not, and the affected paths answer 503. The verdict of the Ingress is different.",
 			Fix:     "Set spec.backends.allowExternalNames to true in the Gateway's GatewayParameters, or name a Service in the cluster.",
+		},
+		{
+			ID: IngressRestricted, Severity: Warning, Title: "ingress-nginx restricts an Ingress, and Aether does not",
+			Meaning: "A flag or ConfigMap key makes the controller ignore the Ingress or a part of it, or the input does not show whether it does. Examples are a namespace that is not watched, and a forbidden snippet. A class of Aether has no such limits. The verdict of the Ingress is different.",
+			Fix:     "Change or delete the Ingress before Aether serves its class.",
 		},
 		{
 			ID: IngressOfAnother, Severity: Info, Title: "Aether does not serve the class of an Ingress",
@@ -63,12 +71,22 @@ func ingresses() []Code {
 		},
 		{
 			ID: IngressClassAssumed, Severity: Info, Title: "an IngressClass is assumed",
-			Meaning: "No IngressClass of Aether serves some Ingresses. They name no class, a class of ingress-nginx, or a class that is not in the input. The analysis assumes a class with the dialect IngressNginx, and a Gateway with HTTP and HTTPS listeners that allows external names.",
+			Meaning: "No IngressClass of Aether serves some Ingresses. They name no class, a class of ingress-nginx, or a class that is not in the input. The analysis assumes a class with the dialect IngressNginx and the settings of their controller, and a Gateway with HTTP and HTTPS listeners that allows external names.",
 			Fix:     "To analyze the Ingresses with your own settings, add the IngressClass, its IngressParameters and the Gateway to the input.",
 		},
 		{
+			ID: IngressClassMissing, Severity: Warning, Scope: Cluster, Title: "a served class has no IngressClass",
+			Meaning: "Aether serves a name in additionalClasses without an IngressClass. Some admission webhooks, such as that of the AWS Load Balancer Controller, reject every Ingress whose class does not exist. That includes the challenges of cert-manager.",
+			Fix:     "Create the IngressClass again after you uninstall its controller.",
+		},
+		{
+			ID: IngressClusterIP, Severity: Warning, Scope: Cluster, Title: "Ingresses get a cluster IP as their address",
+			Meaning: "The Gateway's Service has the type NodePort, so its address is a cluster IP. Aether writes it to the status of each Ingress, from which external-dns creates records that outside clients cannot use.",
+			Fix:     "Set publishStatus to false in the IngressParameters, and set the target annotation of external-dns on each Ingress.",
+		},
+		{
 			ID: IngressVerdict, Severity: Info, Title: "the verdict for an Ingress",
-			Meaning: "An Ingress is unsupported if it is invalid or not accepted, or if Aether rejects one of its settings or backends. It is different if a setting is served otherwise than by ingress-nginx. Otherwise it is identical, apart from the general differences in the reference for ingress-nginx. In JSON, the field verdict holds the word. This entry never changes the exit status.",
+			Meaning: "An Ingress is unsupported if it is invalid or not accepted, or if Aether rejects one of its settings or backends, or a restriction in its controller's ConfigMap. It is different if a setting is served otherwise than by ingress-nginx. Otherwise it is identical, apart from the general differences in the reference for ingress-nginx and from the verdict for its controller. In JSON, the field verdict holds the word. This entry never changes the exit status.",
 			Fix:     "Resolve the other findings for the Ingress. The message names their fields.",
 		},
 		{

@@ -11,12 +11,16 @@
 # info: a gRPC backend needs appProtocol: kubernetes.io/h2c on its Service port
 # info: deleting an Ingress can end the regular expression matching and the HTTPS redirect of the other Ingresses of its host
 
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Deployment or DaemonSet is not in the input, so its flags are unknown, such as the default certificate and the watched namespaces
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[enable-ocsp]: the key is not converted: OCSP responses are not stapled
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[log-format-escape-json]: the key is not converted: a MeshConfig configures logs and traces
 # info: ConfigMap/ingress-nginx/ingress-nginx-controller: data[worker-processes]: the key is not converted, because it concerns only nginx
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Service is not in the input, so it is unknown whether its address is internal or has source ranges
+
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the policies apply to all routes of Gateway aether-system/aether-ingress, and not only to Ingresses
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: name GatewayParameters aether-nginx in spec.infrastructure.parametersRef of Gateway aether-system/aether-ingress, or merge them into its own
-# info: ConfigMap/ingress-nginx/ingress-nginx-controller: IngressParameters aether-system/aether-nginx leaves the status of Ingresses to ingress-nginx; set publishStatus to true when you switch
+# info: ConfigMap/ingress-nginx/ingress-nginx-controller: keep IngressClass nginx when you uninstall ingress-nginx; other webhooks can require it, and it may be the default class
+# info: ConfigMap/ingress-nginx/ingress-nginx-controller: the IngressParameters leave the status of Ingresses to ingress-nginx; set publishStatus to true when you switch
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: ReferenceGrant

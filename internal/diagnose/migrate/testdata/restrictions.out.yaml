@@ -10,7 +10,7 @@
 # info: a gRPC backend needs appProtocol: kubernetes.io/h2c on its Service port
 # info: deleting an Ingress can end the regular expression matching and the HTTPS redirect of the other Ingresses of its host
 
-# warning: found no ConfigMap of ingress-nginx, so its default settings are assumed; add it to the input, or name it with --configmap
+# warning: found no controller of ingress-nginx, so its flags, ConfigMap and Service are unknown, and the defaults are assumed; add it to the input, or name its ConfigMap with --configmap
 
 # info: Gateway/aether-system/aether-ingress: is not in the input; the routes need its listeners http and https, and it must allow their namespaces in allowedRoutes and allowedListeners
 # warning: Gateway/aether-system/aether-ingress: the routes need these settings; merge them into its GatewayParameters when you apply the routes:

@@ -36,6 +36,9 @@ func IsControllerConfigMap(o *corev1.ConfigMap) bool {
 	return labeled && !otherConfigMap.MatchString(o.Name) || strings.HasSuffix(o.Name, "ingress-nginx-controller") || o.Name == "nginx-configuration"
 }
 
+// ClosingDirective starts the common snippet of a ConfigMap that has a restriction which is not converted.
+const ClosingDirective = "return 503;"
+
 // Settings holds the equivalents of the controller's ConfigMap.
 type Settings struct {
 	Ingress     configv1.IngressParametersSpec // without a Gateway and classes
@@ -67,7 +70,7 @@ func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigM
 		step()
 	}
 	if slices.ContainsFunc(r.Findings, func(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }) {
-		r.snippet = slices.Insert(r.snippet, 0, "return 503;")
+		r.snippet = slices.Insert(r.snippet, 0, ClosingDirective)
 	}
 	if len(r.snippet) > 0 {
 		r.Ingress.CommonSnippet = strings.Join(r.snippet, "\n") + "\n"
@@ -432,14 +435,16 @@ var (
 		`client-(?:body|header)-(?:buffer-size|timeout)|http2-.*|keep-alive-requests|upstream-keepalive-.*|ssl-(?:session-.*|buffer-size|dh-param)|` +
 		`proxy-(?:buffering|buffers-number|busy-buffers-size|max-temp-file-size|request-buffering|next-upstream-.*|stream-.*|protocol-header-timeout)|` +
 		`(?:gzip|brotli)-level|gzip-disable|grpc-buffer-size-kb|server-tokens|disable-ipv6-dns|nginx-status-.*|debug-connections|global-auth-cache-.*|` +
-		`allow-snippet-annotations|annotations-risk-level|strict-validate-path-type|global-allowed-response-headers|use-geoip|geoip2-.*|limit-conn-.*)$`)
+		`strict-validate-path-type|global-allowed-response-headers|use-geoip|geoip2-.*|limit-conn-.*)$`)
 	telemetryKey = regexp.MustCompile(`log|^(?:enable-open(?:telemetry|tracing)|(?:opentelemetry|opentracing|otlp|otel|jaeger|zipkin|datadog)-.*)$`)
 )
 
-// otherKeys maps the keys that Aether does not implement to their default, and to what happens instead.
+// otherKeys maps the keys that Aether does not implement to the value that matches Aether, and to what happens instead.
 var otherKeys = map[string][2]string{
 	"allow-backend-server-header":     {"false", "the proxy manages the header Server itself"},
 	"allow-cross-namespace-resources": {"false", "an Ingress can use only the Secrets of its own namespace"},
+	"allow-snippet-annotations":       {"true", "Aether applies the snippets of every Ingress; forbid them with an admission policy"},
+	"annotations-risk-level":          {"Critical", "Aether also serves Ingresses with annotations of a higher risk; forbid them with an admission policy"},
 	"default-type":                    {"text/html", "set default_type in commonSnippet"},
 	"disable-ipv6":                    {"false", "the Gateway's Service decides the address families"},
 	"enable-ocsp":                     {"false", "OCSP responses are not stapled"},
