@@ -176,6 +176,7 @@ func trim(o any) (any, error) {
 		Spec:   corev1.PodSpec{NodeName: agentpod.NodeOf(p)},
 		Status: corev1.PodStatus{Phase: p.Status.Phase, Conditions: p.Status.Conditions, NominatedNodeName: p.Status.NominatedNodeName},
 	}
+	trimmed.Spec.Containers = []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: requests(p)}}}
 	for _, c := range p.Status.InitContainerStatuses {
 		trimmed.Status.InitContainerStatuses = append(trimmed.Status.InitContainerStatuses, corev1.ContainerStatus{State: c.State})
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientfeatures "k8s.io/client-go/features"
@@ -64,6 +65,17 @@ func preempting(p *corev1.Pod) {
 	p.Status.NominatedNodeName = "node-1"
 }
 
+// requesting gives the pod's agent, which is a native sidecar, a CPU request.
+func requesting(cpu string, apply state) state {
+	return func(p *corev1.Pod) {
+		apply(p)
+		p.Spec.InitContainers = []corev1.Container{{
+			RestartPolicy: new(corev1.ContainerRestartPolicyAlways),
+			Resources:     corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu)}},
+		}}
+	}
+}
+
 // newClient returns an API server with the pods a, b and so on. Its first patch fails.
 func newClient(states []state) *fake.Clientset {
 	var pods []runtime.Object
@@ -94,6 +106,7 @@ func describe(p *corev1.Pod) string {
 
 func TestDrainsDoNotDelayTheRollout(t *testing.T) {
 	kept, ended := []string{"a detached", "b detached", "c replaces a,b", "d"}, []string{"b detached", "c replaces b", "d"}
+	small := requesting("250m", draining)
 	for name, c := range map[string]struct {
 		pods []state
 		want []string
@@ -106,6 +119,8 @@ func TestDrainsDoNotDelayTheRollout(t *testing.T) {
 		"a fourth agent has no image":       {[]state{draining, draining, ready, pulling}, kept},
 		"another drain is about to end":     {[]state{draining, ending, ready, running}, kept},
 		"the node is full":                  {[]state{draining, draining, ready, unschedulable}, ended},
+		"the drains free enough CPU":        {[]state{small, small, ready, requesting("500m", unschedulable)}, ended},
+		"the new pod may never fit":         {[]state{small, small, ready, requesting("500", unschedulable)}, kept},
 		"the scheduler preempts other pods": {[]state{draining, draining, ready, preempting}, kept},
 		"the old pod serves a full node":    {[]state{draining, unschedulable}, []string{"a", "b"}},
 	} {

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	resourcehelper "k8s.io/component-helpers/resource"
 
 	"aether.io/aether/internal/kube/agentpod"
 	"aether.io/aether/internal/model/mesh"
@@ -55,13 +56,14 @@ func replaces(n agentpod.Node) string {
 // start for another reason, such as a wrong image, cuts no connections.
 func blockage(n agentpod.Node, now time.Time) string {
 	isEnding := func(p *corev1.Pod) bool { return agentpod.DrainEnded(p, now) }
+	needsRoom := func(p *corev1.Pod) bool { return isUnschedulable(p) && fitsInPlaceOf(p, n.Draining) }
 	running := slices.DeleteFunc(slices.Concat(n.Current, n.Draining), func(p *corev1.Pod) bool { return !isRunning(p) })
 	switch {
 	case len(n.Draining) == 0, !isDetached(n.Draining[0]), slices.ContainsFunc(n.Draining, isEnding):
 		return ""
 	case len(running) > int(mesh.Slots):
 		return "a new agent needs its ports"
-	case slices.ContainsFunc(n.Current, isUnschedulable):
+	case slices.ContainsFunc(n.Current, needsRoom):
 		return "the node has no capacity for a new agent pod"
 	}
 	return ""
@@ -77,4 +79,22 @@ func isUnschedulable(p *corev1.Pod) bool {
 	return p.Status.NominatedNodeName == "" && slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse && c.Reason == corev1.PodReasonUnschedulable
 	})
+}
+
+// fitsInPlaceOf reports whether a pod requests no more than the others together. A larger one might never fit.
+func fitsInPlaceOf(p *corev1.Pod, others []*corev1.Pod) bool {
+	for name, missing := range requests(p) {
+		for _, other := range others {
+			missing.Sub(requests(other)[name])
+		}
+		if missing.Sign() > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// requests returns the resources that the scheduler reserves for a pod.
+func requests(p *corev1.Pod) corev1.ResourceList {
+	return resourcehelper.PodRequests(p, resourcehelper.PodResourcesOptions{})
 }
