@@ -25,6 +25,9 @@ const (
 	agents       = "app.kubernetes.io/name=aether,app.kubernetes.io/component=agent"
 	pollInterval = 2 * time.Second
 	maxNamed     = 10 // pods or nodes in an error
+
+	// exitTime is the part of an agent pod's grace period that the chart adds to the drain.
+	exitTime = 15 * time.Second
 )
 
 // Config configures Run.
@@ -85,7 +88,7 @@ func (c Config) print(nodes []agentpod.Node) error {
 			successor = ready.Name
 		}
 		for _, p := range n.Draining {
-			printer.Row(t, n.Name, p.Name, max(time.Until(p.DeletionTimestamp.Time), 0).Round(time.Second).String(), successor)
+			printer.Row(t, n.Name, p.Name, max(time.Until(p.DeletionTimestamp.Time)-exitTime, 0).Round(time.Second).String(), successor)
 		}
 	}
 	return t.Flush()
