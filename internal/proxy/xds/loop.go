@@ -229,7 +229,7 @@ func (l *loop) schedulePacing(ctx context.Context) {
 	if l.tracker.HasDelayed() && !l.delaying {
 		l.log.LogAttrs(ctx, slog.LevelInfo, "batching new TLS hosts until Envoy frees replaced listeners; a higher memory limit shortens the wait")
 	}
-	l.delaying = l.tracker.HasDelayed()
+	l.delaying = l.tracker.HasDelayed() || l.delaying && l.tracker.HasCopies() // one message for a series
 }
 
 // settle commits once a poll shows that the accepted listeners are serving, or the warming timeout has
