@@ -95,6 +95,7 @@ func TestClientCertificates(t *testing.T) {
 	r.apply(t, secret("ca", "ca.crt", string(ca.CertPEM())), secret("other", "ca.crt", string(otherCA.CertPEM())),
 		annotated("on", values{"auth-tls-secret": "default/ca", "auth-tls-match-cn": "CN=ann"}), annotated("other", values{"auth-tls-secret": "default/other"}),
 		ingress{name: "sibling", host: "on.test", paths: []path{{text: "/sibling", service: "b"}}}.String(),
+		annotated("deep", values{"auth-tls-secret": "default/ca", "auth-tls-verify-depth": "2"}),
 		annotated("optional", values{"auth-tls-secret": "default/ca", "auth-tls-verify-client": "optional", "auth-tls-pass-certificate-to-upstream": "true"}))
 
 	forged := values{"ssl-client-verify": "SUCCESS", "ssl-client-subject-dn": "CN=ann", "x-envoy-aether-clients": "default/ca/2"}
@@ -102,6 +103,7 @@ func TestClientCertificates(t *testing.T) {
 	expectHeaders(t, got.seen.Headers, values{"ssl-client-verify": "SUCCESS", "ssl-client-subject-dn": "CN=ann", "ssl-client-issuer-dn": "CN=ca", "ssl-client-cert": "", "x-envoy-aether-clients": ""})
 	r.expect(t, request{url: "https://on.test/", tls: client("ann", intermediate)}, "a /")
 	r.expect(t, request{url: "https://on.test/", tls: client("ann", keypair.Authority(t, "deep", intermediate), intermediate)}, "400")
+	r.expect(t, request{url: "https://deep.test/", tls: client("ann", keypair.Authority(t, "deep", intermediate), intermediate)}, "a /")
 	r.expect(t, request{url: "https://on.test/", tls: client("bob", ca)}, "403")
 	r.expect(t, request{url: "https://on.test/", tls: stranger, headers: forged}, "400")
 	r.expect(t, request{url: "https://on.test/sibling", headers: forged}, "400")
