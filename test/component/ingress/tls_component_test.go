@@ -96,6 +96,7 @@ func TestClientCertificates(t *testing.T) {
 		annotated("on", values{"auth-tls-secret": "default/ca", "auth-tls-match-cn": "CN=ann"}), annotated("other", values{"auth-tls-secret": "default/other"}),
 		ingress{name: "sibling", host: "on.test", paths: []path{{text: "/sibling", service: "b"}}}.String(),
 		annotated("deep", values{"auth-tls-secret": "default/ca", "auth-tls-verify-depth": "2"}),
+		annotated("true", values{"auth-tls-secret": "default/ca", "auth-tls-verify-client": "true"}),
 		annotated("optional", values{"auth-tls-secret": "default/ca", "auth-tls-verify-client": "optional", "auth-tls-pass-certificate-to-upstream": "true"}))
 
 	forged := values{"ssl-client-verify": "SUCCESS", "ssl-client-subject-dn": "CN=ann", "x-envoy-aether-clients": "default/ca/2"}
@@ -113,6 +114,8 @@ func TestClientCertificates(t *testing.T) {
 		r.expect(t, request{url: "https://on.test/", tls: stranger, headers: forged}, "421")
 	}
 	stranger.ServerName = ""
+	r.expect(t, request{url: "https://true.test/", tls: ann}, "a /")
+	r.expect(t, request{url: "https://true.test/", tls: stranger}, "400")
 	r.expect(t, request{url: "https://optional.test/", tls: stranger}, "400")
 	expectHeaders(t, r.expect(t, request{url: "https://optional.test/", headers: forged}, "a /").seen.Headers, values{"ssl-client-verify": "NONE", "ssl-client-subject-dn": ""})
 	if got = r.expect(t, request{url: "https://optional.test/", tls: ann}, "a /"); !strings.Contains(fmt.Sprint(got.seen.Headers["ssl-client-cert"]), "BEGIN%20CERTIFICATE") {

@@ -64,6 +64,9 @@ func (r *reader) clients() *clients {
 	const maxDepth = 100
 	findings := len(r.in.findings)
 	c := &clients{mode: cmp.Or(mode, "on"), errorPage: r.text("auth-tls-error-page")}
+	if mode == "true" { // a chart makes this of an unquoted on
+		c.mode = "on"
+	}
 	if !slices.Contains([]string{"on", "optional", "optional_no_ca"}, c.mode) {
 		r.deny("auth-tls-verify-client", "%q is not on, off, optional or optional_no_ca", mode)
 	}
