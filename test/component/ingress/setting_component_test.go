@@ -35,6 +35,7 @@ func TestSettings(t *testing.T) {
 		{"the send timeout and the rate per minute apply", slowLimits},
 		{"a backend gets a server name", backendServerName},
 		{"a client without a certificate is sent to a page", certificateErrorPage},
+		{"a header can name the upstream", upstreamVariable},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, r) })
 	}
@@ -154,4 +155,18 @@ func certificateErrorPage(t *testing.T, r *rig) {
 	if got.summary() != "302 https://other.test/help" {
 		t.Errorf("got %q, want a redirect to the page", got.summary())
 	}
+}
+
+func upstreamVariable(t *testing.T, r *rig) {
+	r.apply(t, annotated("kept", values{"configuration-snippet": "proxy_set_header Host $proxy_host;"}))
+	got := r.expect(t, request{url: "http://kept.test/"}, "a /")
+	if got.seen.Host != "kept.test" {
+		t.Errorf("the backend saw the Host %q, want the client's", got.seen.Host)
+	}
+	r.expectCause(t, "kept", "$proxy_host is not a hostname")
+
+	r.apply(t, ingress{name: "via", paths: to("/x", "a"), annotations: values{"configuration-snippet": `more_set_headers "X-Via: $proxy_host";`}}.String())
+	expectHeaders(t, r.expect(t, request{url: "http://via.test/x"}, "a /x").header, values{"x-via": "default-a-web"})
+	expectHeaders(t, r.expect(t, request{url: "http://via.test/"}, "404").header, values{"x-via": "upstream-default-backend"})
+	r.expectIdentical(t, "via")
 }

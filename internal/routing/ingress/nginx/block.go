@@ -43,6 +43,10 @@ type header struct {
 	grpc        bool // from grpc_set_header, and not from proxy_set_header
 }
 
+func (h header) hasVariable(name string) bool {
+	return slices.ContainsFunc(variableSyntax.FindAllString(h.value, -1), func(text string) bool { return variableName(text) == name })
+}
+
 // limitExcept holds the access rules for all methods but some.
 type limitExcept struct {
 	methods []string

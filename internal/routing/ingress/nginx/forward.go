@@ -172,6 +172,8 @@ func (x *run) requestHeaders(s state, r *expansion.Rule) {
 		}
 		text, isConstant := v.constant()
 		switch {
+		case h.name == "host" && h.hasVariable("proxy_host"):
+			x.note(finding(report.ReasonBehaviorDiffers, x.fieldOf(s, h.field), 0, "$proxy_host is not a hostname, so the header Host is not changed"))
 		case h.name == "host" && isConstant && text != x.site.Host:
 			r.Rewrite.Host = cmp.Or(text, r.Rewrite.Host)
 		case h.name == "host" && !isConstant && !(len(v) == 1 && v[0].isHeader(route.Authority)):

@@ -70,7 +70,7 @@ func (b *block) hasHeaderWith(variable string) bool {
 		return false
 	}
 	for _, h := range slices.Concat(b.proxied, b.input, b.added, b.response) {
-		if slices.ContainsFunc(variableSyntax.FindAllString(h.value, -1), func(text string) bool { return variableName(text) == variable }) {
+		if h.hasVariable(variable) {
 			return true
 		}
 	}

@@ -148,6 +148,7 @@ var variables = map[string]func(*run, state) value{
 	"namespace":         func(_ *run, s state) value { return constant(s.at.ingress.object.Namespace) },
 	"ingress_name":      func(_ *run, s state) value { return constant(s.at.ingress.object.Name) },
 	"service_name":      func(_ *run, s state) value { return constant(s.at.backend.Service.Name) },
+	"proxy_host":        upstreamName,
 	"service_port":      servicePort,
 	"location_path":     func(_ *run, s state) value { return constant(cmp.Or(s.at.text, "/")) },
 	"ssl_client_verify": ofCertificate(verifyHeader), "ssl_client_s_dn": ofCertificate(subjectHeader), "ssl_client_i_dn": ofCertificate("ssl-client-issuer-dn"),
@@ -206,6 +207,18 @@ func servicePort(_ *run, s state) value {
 		return constant(strconv.Itoa(int(port)))
 	}
 	return constant(s.at.backend.PortName)
+}
+
+// upstreamName returns the name that ingress-nginx gives to the backend of a location. It is empty outside those.
+func upstreamName(x *run, s state) value {
+	service := s.at.backend.Service
+	switch {
+	case !s.entered || s.at.kind == fromSnippet:
+		return nil
+	case s.at.backend.Field == "":
+		return constant("upstream-default-backend")
+	}
+	return constant(service.Namespace + "-" + service.Name + "-").then(servicePort(x, s))
 }
 
 func queryValue(*run, state) value { return value{{Part: route.Part{Kind: route.QueryOnly}}} }
