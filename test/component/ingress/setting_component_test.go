@@ -36,6 +36,7 @@ func TestSettings(t *testing.T) {
 		{"a backend gets a server name", backendServerName},
 		{"a client without a certificate is sent to a page", certificateErrorPage},
 		{"a header can name the upstream", upstreamVariable},
+		{"a redirect can be relative", relativeRedirects},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, r) })
 	}
@@ -169,4 +170,12 @@ func upstreamVariable(t *testing.T, r *rig) {
 	expectHeaders(t, r.expect(t, request{url: "http://via.test/x"}, "a /x").header, values{"x-via": "default-a-web"})
 	expectHeaders(t, r.expect(t, request{url: "http://via.test/"}, "404").header, values{"x-via": "upstream-default-backend"})
 	r.expectIdentical(t, "via")
+}
+
+func relativeRedirects(t *testing.T, r *rig) {
+	r.apply(t, annotated("relative", values{"relative-redirects": "true", "permanent-redirect": "/new", "app-root": "/home"}),
+		ingress{name: "slash", paths: to("/x/", "a"), annotations: values{"relative-redirects": "true"}}.String())
+	r.expectAll(t, values{"http://relative.test/x": "301 /new", "http://relative.test/": "302 http://relative.test/home", "http://slash.test/x": "301 http://slash.test/x/"})
+	r.expectIdentical(t, "relative")
+	r.expectCause(t, "slash", "BehaviorDiffers metadata.annotations[relative-redirects]")
 }

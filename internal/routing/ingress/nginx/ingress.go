@@ -34,6 +34,7 @@ type Ingress struct {
 	rewrite      *statement // rewrite-target, without its pattern
 	target       string     // the text of rewrite-target
 	prefixHeader string
+	relative     bool // redirects to a path have no scheme and host
 	toHTTPS      httpsRedirect
 	snippet      *block // configuration-snippet, then the class's snippet and the redirect annotations
 	access       []accessRule

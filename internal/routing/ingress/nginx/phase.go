@@ -186,6 +186,7 @@ func (x *run) redirectToHTTPS(s state, keepSlash bool, next func(state)) {
 
 // addSlash redirects to the same path with a trailing slash.
 func (x *run) addSlash(s state) {
+	x.checkRelative(s, route.Redirect{})
 	path := escapeURL(strings.NewReplacer("%", "%25", "?", "%3F", "#", "%23").Replace(s.at.text))
 	x.emit(s, expansion.Rule{Filters: route.Filters{
 		Redirect: &route.Redirect{Status: 301, Path: route.PathChange{Kind: route.ReplacePath, Value: path}}, Response: x.responseHeaders(s, 301),

@@ -3,6 +3,7 @@ package nginx
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"aether.io/aether/internal/routing/report"
@@ -18,6 +19,7 @@ func (r *reader) readPaths() {
 	in := r.in
 	in.regex, in.prefixHeader = r.flag("use-regex", false), r.text("x-forwarded-prefix")
 	in.toHTTPS = httpsRedirect{r.flag("ssl-redirect", true), r.flag("force-ssl-redirect", false), r.flag("preserve-trailing-slash", false)}
+	in.relative, _ = strconv.ParseBool(r.text("relative-redirects")) // an invalid value restricts nothing
 	in.cors = r.cors()
 	if in.target = r.text("rewrite-target"); in.target != "" {
 		if strings.ContainsAny(in.target, " \t\r\n;\"'") {

@@ -103,8 +103,9 @@ func (x *run) redirect(s state, st *statement, status uint32, target value, with
 	switch {
 	case split && len(rest) == 1 && (rest[0].isHeader(route.Target) || withQuery && rest[0].Kind == route.PathOnly):
 		r.Redirect = &to
+		x.checkRelative(s, to)
 	case target.computable() && (!withQuery || !split || err != nil || endsWithQuery):
-		if text, _ := target.constant(); strings.HasPrefix(text, "/") && !x.site.Portable { // nginx makes it absolute
+		if text, _ := target.constant(); strings.HasPrefix(text, "/") && !x.site.Portable && !s.redirectsRelatively() { // nginx makes it absolute
 			target = x.clientScheme(s).then(constant("://")).then(fromHeader(route.Authority)).then(target)
 		}
 		headers.set("location", target)
@@ -120,11 +121,25 @@ func (x *run) redirect(s state, st *statement, status uint32, target value, with
 		}
 		capture := trafficv1.Redirect{Rewrite: trafficv1.Rewrite{Pattern: regex, Path: template, DropQuery: !withQuery && !endsWithQuery}, StatusCode: new(int32(status))}
 		setOrigin(&capture, to)
+		x.checkRelative(s, to)
 		r.Redirect, r.Policies = nil, x.policies(s.at.ingress)
 		r.Traffic, r.Fields["redirects"] = &trafficv1.TrafficPolicySpec{Redirects: []trafficv1.Redirect{capture}}, x.fieldOf(s, st.field)
 	}
 	r.Response = headers.HeaderChange
 	x.emit(s, r)
+}
+
+// redirectsRelatively reports whether relative-redirects applies to a branch.
+func (s state) redirectsRelatively() bool {
+	return s.entered && s.at.kind != fromSnippet && s.at.ingress.relative
+}
+
+// checkRelative reports a redirect that should be relative, but whose URL Envoy builds.
+func (x *run) checkRelative(s state, to route.Redirect) {
+	if to.Scheme == "" && s.redirectsRelatively() {
+		x.note(finding(report.ReasonBehaviorDiffers, x.fieldOf(s, s.at.ingress.field("relative-redirects")), 0,
+			"a redirect that keeps the query or a part of the path has an absolute URL"))
+	}
 }
 
 func setOrigin(capture *trafficv1.Redirect, to route.Redirect) {
