@@ -37,6 +37,7 @@ func TestSettings(t *testing.T) {
 		{"a client without a certificate is sent to a page", certificateErrorPage},
 		{"a header can name the upstream", upstreamVariable},
 		{"a redirect can be relative", relativeRedirects},
+		{"a backend gets the client's scheme", automaticScheme},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, r) })
 	}
@@ -178,4 +179,10 @@ func relativeRedirects(t *testing.T, r *rig) {
 	r.expectAll(t, values{"http://relative.test/x": "301 /new", "http://relative.test/": "302 http://relative.test/home", "http://slash.test/x": "301 http://slash.test/x/"})
 	r.expectIdentical(t, "relative")
 	r.expectCause(t, "slash", "BehaviorDiffers metadata.annotations[relative-redirects]")
+}
+
+func automaticScheme(t *testing.T, r *rig) {
+	r.apply(t, ingress{name: "auto", annotations: values{"backend-protocol": "AUTO_HTTP"}, paths: []path{{text: "/", service: "a"}, {text: "/tls", service: "secure"}}}.String())
+	r.expectAll(t, values{"http://auto.test/": "a /", "https://auto.test/tls": "secure /tls"})
+	r.expectIdentical(t, "auto")
 }

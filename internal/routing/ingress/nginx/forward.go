@@ -91,6 +91,8 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	r.Traffic = new(*in.traffic)
 	if _, own := in.defaultBackend(); s.at.kind == fallsBack && !own { // the class's default backend speaks plain HTTP
 		r.HTTP2, r.Traffic = false, &trafficv1.TrafficPolicySpec{}
+	} else if in.upstream.likeClient && !x.site.Secure {
+		r.Traffic.BackendTLS = nil
 	} else if in.upstream.verified && !x.env.HasTLSPolicy(b) {
 		return r, &statement{field: in.field("proxy-ssl-secret")}, errors.New("Service " + b.Service.String() + " needs a BackendTLSPolicy in its place")
 	}

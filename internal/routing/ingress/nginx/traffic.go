@@ -20,6 +20,7 @@ import (
 // upstream holds the settings for connections to backends.
 type upstream struct {
 	tls, http2 bool
+	likeClient bool   // only requests that arrive over TLS use it
 	verified   bool   // TLS must use a BackendTLSPolicy
 	host       string // replaces the Host header; it may have variables
 	fallback   string // the Service for error pages, and for backends without endpoints
@@ -80,8 +81,10 @@ func (r *reader) upstream() (u upstream) {
 	case "", "HTTP":
 	case "HTTPS", "GRPC", "GRPCS":
 		u.tls, u.http2 = strings.HasSuffix(protocol, "S"), strings.HasPrefix(protocol, "GRPC")
+	case "AUTO_HTTP":
+		u.tls, u.likeClient = true, true
 	default:
-		r.deny("backend-protocol", "%q is not HTTP, HTTPS, GRPC or GRPCS", protocol)
+		r.deny("backend-protocol", "%q is not HTTP, HTTPS, AUTO_HTTP, GRPC or GRPCS", protocol)
 	}
 	u.tls = u.tls || r.flag("ssl-passthrough", false)
 	u.verified = u.tls && r.text("proxy-ssl-secret") != ""
