@@ -66,7 +66,7 @@ type configReader struct {
 func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigMap, error)) *Settings {
 	r := &configReader{data: data, read: map[string]bool{}, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
-	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.rest} {
+	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.rest} {
 		step()
 	}
 	if slices.ContainsFunc(r.Findings, func(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }) {
@@ -316,6 +316,28 @@ func (r *configReader) headersFrom(name string, fail func(name, format string, a
 	}
 }
 
+// serverSnippet converts a snippet that only changes response headers. Every location inherits those directives.
+func (r *configReader) serverSnippet() {
+	const name = "server-snippet"
+	text := r.text(name)
+	if text == "" || strings.EqualFold(text, "false") {
+		return
+	}
+	directives, err := parseSnippet(text, true)
+	if err != nil {
+		r.unsupported(name, "%v", err)
+		return
+	}
+	for _, d := range directives {
+		if d.Directive != "more_set_headers" && d.Directive != "more_clear_headers" {
+			r.unsupported(name, "line %d: only more_set_headers and more_clear_headers are converted", d.Line)
+			return
+		}
+	}
+	r.add(name, text)
+	r.differs(name, "the headers apply only to the paths of Ingresses, and replace those that a snippet of an Ingress sets")
+}
+
 func (r *configReader) locationSnippet() {
 	if text := r.text("location-snippet"); text != "" {
 		r.add("location-snippet", text)
@@ -478,7 +500,6 @@ var restrictingKeys = map[string]string{
 	"modsecurity-snippet":          "Aether has no web application firewall",
 	"http-snippet":                 "only location-snippet is converted",
 	"main-snippet":                 "only location-snippet is converted",
-	"server-snippet":               "only location-snippet is converted",
 	"plugins":                      "Lua plugins are not supported",
 }
 
