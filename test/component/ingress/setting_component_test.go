@@ -38,6 +38,8 @@ func TestSettings(t *testing.T) {
 		{"a header can name the upstream", upstreamVariable},
 		{"a redirect can be relative", relativeRedirects},
 		{"a backend gets the client's scheme", automaticScheme},
+		{"an alias that lacks paths is reported", sharedAlias},
+		{"a redirect for client certificates is reported", certificateRedirect},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, r) })
 	}
@@ -185,4 +187,24 @@ func automaticScheme(t *testing.T, r *rig) {
 	r.apply(t, ingress{name: "auto", annotations: values{"backend-protocol": "AUTO_HTTP"}, paths: []path{{text: "/", service: "a"}, {text: "/tls", service: "secure"}}}.String())
 	r.expectAll(t, values{"http://auto.test/": "a /", "https://auto.test/tls": "secure /tls"})
 	r.expectIdentical(t, "auto")
+}
+
+func sharedAlias(t *testing.T, r *rig) {
+	alias := values{"server-alias": "second.test"}
+	sibling := ingress{name: "sibling", host: "first.test", paths: to("/b", "b")}
+	r.apply(t, annotated("first", alias), sibling.String())
+	r.expect(t, request{url: "http://second.test/b"}, "a /b")
+	r.expectCause(t, "first", "BehaviorDiffers metadata.annotations[server-alias]")
+	sibling.annotations = alias
+	r.apply(t, sibling.String())
+	r.expectAll(t, values{"http://second.test/": "a /", "http://second.test/b": "b /b"})
+	r.expectIdentical(t, "first", "sibling")
+}
+
+func certificateRedirect(t *testing.T, r *rig) {
+	r.apply(t, annotated("unforced", values{"auth-tls-secret": "default/ca", "ssl-redirect": "false"}),
+		annotated("forced", values{"auth-tls-secret": "default/ca", "force-ssl-redirect": "true"}))
+	r.expectAll(t, values{"http://unforced.test/": "308 https://unforced.test/", "http://forced.test/": "308 https://forced.test/"})
+	r.expectCause(t, "unforced", "BehaviorDiffers metadata.annotations[auth-tls-secret]: plain HTTP gets 308")
+	r.expectIdentical(t, "forced")
 }

@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/report"
 )
 
 // The headers that describe a client's certificate.
@@ -112,6 +113,8 @@ func (e *expander) findHosts() (hosts []expansion.Host) {
 	own := slices.Clone(hosts)
 	for _, h := range own {
 		e.checkHostSettings(h.Name)
+		e.checkPlainHTTP(h.Name)
+		e.checkAliases(h.Name)
 	}
 	for _, alias := range in.settings().aliases {
 		if len(own) > 0 && e.servers.Server(alias) == nil {
@@ -191,5 +194,34 @@ func (e *expander) checkHostSettings(host string) {
 	}
 	if server.snippet != nil && server.snippet.unsupported && server.snippetOwner != in.name() {
 		e.deny(host, "spec.rules", "another Ingress has an unsupported server-snippet for it")
+	}
+}
+
+// checkPlainHTTP reports a redirect to HTTPS that only the client certificate settings of a host cause.
+func (e *expander) checkPlainHTTP(host string) {
+	in, server := e.ingress, e.servers.Server(host)
+	if server.clients == nil || e.denied[host] || in.toHTTPS.applies(server) {
+		return
+	}
+	field := "spec.rules"
+	if in.settings().clients != nil {
+		field = in.field("auth-tls-secret")
+	}
+	if slices.ContainsFunc(e.own(host), func(l *location) bool { return !l.isChallenge() }) {
+		e.note(finding(report.ReasonBehaviorDiffers, field, 0,
+			"plain HTTP gets 308, because host %s asks for client certificates; set force-ssl-redirect to get the same from ingress-nginx", host))
+	}
+}
+
+// checkAliases reports aliases that lack a part of their host.
+func (e *expander) checkAliases(host string) {
+	in := e.ingress
+	own := in.settings().aliases
+	lacksAlias := func(l *location) bool {
+		return !l.isChallenge() && slices.ContainsFunc(own, func(alias string) bool { return !slices.Contains(l.ingress.settings().aliases, alias) })
+	}
+	if len(own) > 0 && slices.ContainsFunc(e.servers.Locations(host), lacksAlias) {
+		e.note(finding(report.ReasonBehaviorDiffers, in.field("server-alias"), 0,
+			"the aliases do not serve the other Ingresses of host %s; add the annotation to each of them", host))
 	}
 }

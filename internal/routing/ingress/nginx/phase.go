@@ -148,10 +148,10 @@ func (x *run) runLocation(s state, list []statement) {
 		list = append(slices.Clip(list), st)
 	}
 	x.execute(s, list, func(s state) {
-		switch secures := in.toHTTPS.always || in.toHTTPS.withTLS && x.server.tls; {
+		switch {
 		case s.changed:
 			x.search(s)
-		case secures && l.kind != fromSnippet && !l.isChallenge():
+		case in.toHTTPS.applies(x.server) && l.kind != fromSnippet && !l.isChallenge():
 			x.redirectToHTTPS(s, in.toHTTPS.keepSlash, x.admit)
 		default:
 			x.admit(s)

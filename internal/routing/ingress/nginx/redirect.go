@@ -14,6 +14,8 @@ type httpsRedirect struct {
 	withTLS, always, keepSlash bool
 }
 
+func (r httpsRedirect) applies(s *Server) bool { return r.always || r.withTLS && s.tls }
+
 // readPaths reads the annotations that change, redirect or answer requests.
 func (r *reader) readPaths() {
 	in := r.in
