@@ -122,6 +122,7 @@ nav:
           - reference/layer4.md
           - reference/ingress.md
           - reference/ingress-nginx.md
+          - reference/ingress-settings.md
           - reference/ingress-controllers.md
           - reference/ingress-conversion.md
           - reference/http.md

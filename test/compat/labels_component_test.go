@@ -54,16 +54,33 @@ func labels(t *testing.T, tr tree) names {
 	return found
 }
 
-// addNginxAnnotations adds the annotations of ingress-nginx that the tree implements.
+// addNginxAnnotations adds the annotations of ingress-nginx that the tree implements. Releases without a catalog have a list.
 func (n names) addNginxAnnotations(t *testing.T, tr tree) {
 	t.Helper()
 	lists := tr.declarations(t, regexp.MustCompile(`^nginx\.implemented$`))
 	if len(lists) == 0 {
-		t.Fatal("package nginx does not declare the list implemented: update this extractor")
+		n.addCatalogAnnotations(t, tr)
 	}
 	for list := range stringLiterals(lists...) {
 		for name := range strings.FieldsSeq(list) {
 			n.addf("nginx.ingress.kubernetes.io/%s", name)
+		}
+	}
+}
+
+// addCatalogAnnotations reads the generated reference. It omits the annotations that have no effect on requests.
+func (n names) addCatalogAnnotations(t *testing.T, tr tree) {
+	t.Helper()
+	page := must.Get(os.ReadFile(filepath.Join(tr.root, "docs/reference/ingress-settings.md")))(t)
+	_, section, _ := strings.Cut(string(page), "\n## Annotations\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	rows := regexp.MustCompile(`(?m)^\| (.+) \| (?:converted|partial|unsupported) \|`).FindAllStringSubmatch(section, -1)
+	if len(rows) == 0 {
+		t.Fatal("the reference lists no annotations of ingress-nginx: update this extractor")
+	}
+	for _, row := range rows {
+		for entry := range strings.SplitSeq(row[1], ", ") {
+			n.addf("nginx.ingress.kubernetes.io/%s", strings.Split(entry, "`")[1])
 		}
 	}
 }

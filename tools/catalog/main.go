@@ -1,5 +1,5 @@
-// Command catalog generates the list of examples and the table of Gateway API features. Run it from
-// the repository root.
+// Command catalog generates the list of examples, the table of Gateway API features and the tables for
+// ingress-nginx. Run it from the repository root.
 package main
 
 import (

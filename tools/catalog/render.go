@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/gateway-api/pkg/features"
 
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/test/component/features/example"
 )
 
@@ -22,7 +23,11 @@ const (
 
 // files returns the generated pages by path, relative to the repository root.
 func files(all []*example.Example, supported []gatewayv1.SupportedFeature) map[string]string {
-	return map[string]string{readme: index(all), document: table(all, supported)}
+	return map[string]string{
+		readme:            index(all),
+		document:          table(all, supported),
+		nginxSettingsPage: nginxSettings(nginx.Catalog()),
+	}
 }
 
 // index renders the list of examples and the instructions for running one.

@@ -99,15 +99,16 @@ func TestControllersStayOnSeparateGateways(t *testing.T) {
 		change func(*Config)
 		want   map[string]string // the Gateway of each Ingress that is served
 	}{
-		"own controller names": {want: both},
-		"DaemonSets":           {edits: []edit{{"Deployment", "DaemonSet"}}, want: both},
-		"the usual name":       {[]edit{usual, usual}, onlyPublic, public},
-		"no IngressClasses":    {[]edit{without(classPart), flags("--ingress-class=NAME")}, onlyPublic, public},
-		"classes by name":      {edits: []edit{usual, flags("--ingress-class-by-name, --ingress-class=NAME")}, want: both},
-		"no workloads":         {[]edit{without(workloadPart), usual}, onlyPublic, public},
-		"only ConfigMaps":      {bare, onlyPublic, map[string]string{}},
-		"a class for both":     {[]edit{without(classPart), flags("--ingress-class=office")}, onlyPublic, map[string]string{}},
-		"one Ingress":          {change: func(c *Config) { c.Ingresses = only("public") }, want: public},
+		"own controller names":      {want: both},
+		"DaemonSets":                {edits: []edit{{"Deployment", "DaemonSet"}}, want: both},
+		"the usual name":            {[]edit{usual, usual}, onlyPublic, public},
+		"no IngressClasses":         {[]edit{without(classPart), flags("--ingress-class=NAME")}, onlyPublic, public},
+		"classes by name":           {edits: []edit{usual, flags("--ingress-class-by-name, --ingress-class=NAME")}, want: both},
+		"no workloads":              {[]edit{without(workloadPart), usual}, onlyPublic, public},
+		"only ConfigMaps":           {bare, onlyPublic, map[string]string{}},
+		"an unused controller name": {[]edit{flags("--controller-class=k8s.io/unused, --ingress-class=NAME")}, onlyPublic, map[string]string{}},
+		"a class for both":          {[]edit{without(classPart), flags("--ingress-class=office")}, onlyPublic, map[string]string{}},
+		"one Ingress":               {change: func(c *Config) { c.Ingresses = only("public") }, want: public},
 		"a named class": {bare, func(c *Config) {
 			onlyPublic(c)
 			c.Classes = []string{"public"}
@@ -232,6 +233,8 @@ func TestControllerSettings(t *testing.T) {
 		"TLS ends at the balancer":   {[]edit{{"port: 443", "port: 443, targetPort: http"}}, differs, "port 443 leads to port http", "# error"},
 		"no plain HTTP":              {[]edit{{"{name: a, port: 80, targetPort: http}, ", ""}}, differs, "protocol: HTTPS\n", "protocol: HTTP\n"},
 		"a second Service":           {[]edit{with(strings.Replace(servicePart, "edge-controller", "a", 1))}, differs, "Service/office/a: is not converted", "# error"},
+		"another published Service":  {[]edit{with(strings.Replace(servicePart, "edge-controller", "z", 1)), flags("--publish-service=office/z")}, differs, "Service/office/edge-controller: is not converted", "# error"},
+		"other ports in the pod":     {[]edit{flags("--http-port=8080, --https-port=8443"), {"containerPort: 80", "containerPort: 8080"}, {"port: 443", "port: 443, targetPort: 8443"}}, same, "- office\n", "leads to port"},
 		"missing ports":              {[]edit{tcp}, unknown, "TCP services in ConfigMap office/edge-tcp are unknown", "TCPRoute"},
 		"ports without flags":        {[]edit{without(workloadPart), ports("tcp", `"5353": "shop/db:80"`)}, unknown, "kind: TCPRoute", "# error"},
 		"a port that is not exposed": {[]edit{tcp, ports("tcp", `"22": "shop/git:22"`)}, differs, "TCP port 22 is not converted", "TCPRoute"},

@@ -171,7 +171,7 @@ func (r *rig) expectWebSocket(t *testing.T, host, target, headers string) {
 }
 
 func upgrades(t *testing.T, r *rig) {
-	r.apply(t, annotated("socket", values{"proxy-read-timeout": "1800", "proxy-connect-timeout": "30", "configuration-snippet": `
+	r.apply(t, annotated("socket", values{"proxy-read-timeout": "1800", "configuration-snippet": `
 		proxy_http_version 1.1;
 		proxy_set_header Upgrade $http_upgrade;
 		proxy_set_header Connection "upgrade";
@@ -184,7 +184,8 @@ func upgrades(t *testing.T, r *rig) {
 	}
 	got := r.expect(t, request{method: "POST", url: "http://socket.test/exec", headers: values{"connection": "Upgrade", "upgrade": "SPDY/3.1"}}, "a /exec")
 	expectHeaders(t, got.seen.Headers, values{"upgrade": "SPDY/3.1"})
-	r.expectIdentical(t, "socket", "fixed-socket")
+	r.expectIdentical(t, "socket")
+	r.expectCause(t, "fixed-socket", "BehaviorDiffers metadata.annotations[connection-proxy-header]")
 }
 
 func registry(t *testing.T, r *rig) {

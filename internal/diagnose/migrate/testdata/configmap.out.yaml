@@ -14,7 +14,8 @@
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Deployment or DaemonSet is not in the input, so its flags are unknown, such as the default certificate and the watched namespaces
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[enable-ocsp]: the key is not converted: OCSP responses are not stapled
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[log-format-escape-json]: the key is not converted: a MeshConfig configures logs and traces
-# info: ConfigMap/ingress-nginx/ingress-nginx-controller: data[worker-processes]: the key is not converted, because it concerns only nginx
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[use-forwarded-headers]: the key becomes clients.trustedProxies, but X-Forwarded-Host does not replace the Host that backends get
+# info: ConfigMap/ingress-nginx/ingress-nginx-controller: data[worker-processes]: the key is not converted, because it concerns how nginx schedules its work
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Service is not in the input, so it is unknown whether its address is internal or has source ranges
 
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the policies apply to all routes of Gateway aether-system/aether-ingress, and not only to Ingresses

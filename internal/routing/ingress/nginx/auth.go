@@ -116,9 +116,6 @@ func (r *reader) external() *configv1.ExternalAuth {
 			e.IdentityHeaders = append(e.IdentityHeaders, configv1.AuthIdentityHeader(name))
 		}
 	}
-	if r.text("auth-proxy-set-headers") != "" {
-		r.deny("auth-proxy-set-headers", "the check cannot have further headers")
-	}
 	r.checkAuthSnippet()
 	return e
 }

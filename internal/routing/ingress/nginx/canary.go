@@ -3,7 +3,6 @@ package nginx
 import (
 	"math"
 	"regexp"
-	"slices"
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
@@ -78,9 +77,11 @@ func (r *reader) headerChoices(name string) []choice {
 // ignoreOnCanary reports the annotations that a canary takes from the main Ingress instead.
 func (r *reader) ignoreOnCanary() {
 	for _, name := range key.Sorted(r.values, strings.Compare) {
-		if _, isMissing := missing[name]; !isMissing && !slices.Contains(slices.Concat(implemented, tuning, firewall), name) {
-			r.unknown(name)
-		} else if restricts, _ := newReader(r.in.object, r.in.class).restricts(name); restricts {
+		restricts, _ := newReader(r.in.object, r.in.class).restricts(name)
+		switch {
+		case !isAnnotation(name), name == "affinity-canary-behavior", name == "service-upstream": // ingress-nginx reads these two on a canary
+			r.checkAnnotation(name)
+		case restricts:
 			r.report(report.ReasonSettingIgnored, name, "a canary has the settings of its main Ingress, so the annotation is ignored")
 		}
 	}

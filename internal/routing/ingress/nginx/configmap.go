@@ -55,7 +55,6 @@ type Settings struct {
 type configReader struct {
 	Settings
 	data     map[string]string
-	read     map[string]bool
 	fetch    func(key.Name) (*corev1.ConfigMap, error)
 	snippet  []string
 	clients  configv1.ClientPolicy
@@ -64,9 +63,9 @@ type configReader struct {
 
 // ReadConfigMap converts the data of the controller's ConfigMap. fetch returns another ConfigMap, or nil.
 func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigMap, error)) *Settings {
-	r := &configReader{data: data, read: map[string]bool{}, fetch: fetch}
+	r := &configReader{data: data, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
-	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.rest} {
+	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.checkKeys} {
 		step()
 	}
 	if slices.ContainsFunc(r.Findings, func(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }) {
@@ -92,7 +91,6 @@ func (r *configReader) unsupported(name, format string, args ...any) {
 }
 
 func (r *configReader) text(name string) string {
-	r.read[name] = true
 	return strings.TrimSpace(r.data[name])
 }
 
@@ -365,9 +363,14 @@ func (r *configReader) connections() {
 	}
 	if idle := r.seconds("upstream-keepalive-timeout"); idle != nil && *idle > 0 {
 		b.IdleTimeoutSeconds = idle
+	} else if idle != nil {
+		r.differs("upstream-keepalive-timeout", "connections to backends are still reused")
 	}
 	if timeout := r.seconds("proxy-connect-timeout"); timeout != nil && *timeout > 0 {
 		b.ConnectTimeoutMilliseconds = new(min(*timeout, maxConnect) * 1000)
+		if *timeout > maxConnect {
+			r.differs("proxy-connect-timeout", "the timeout is %d seconds, which is the maximum", maxConnect)
+		}
 	}
 	if *b != (configv1.BackendPolicy{}) {
 		r.Gateway.Backends = b
@@ -451,77 +454,23 @@ func (r *configReader) globalAuth() {
 	}
 }
 
-var (
-	// harmlessKey matches the keys that tune nginx, or that decide which Ingresses its admission webhook accepts.
-	harmlessKey = regexp.MustCompile(`^(?:worker-.*|max-worker-.*|.*-hash-(?:max|bucket)-size|lua-shared-dicts|reuse-port|enable-(?:multi-accept|aio-write|serial-reloads)|` +
-		`client-(?:body|header)-(?:buffer-size|timeout)|http2-.*|keep-alive-requests|upstream-keepalive-.*|ssl-(?:session-.*|buffer-size|dh-param)|` +
-		`proxy-(?:buffering|buffers-number|busy-buffers-size|max-temp-file-size|request-buffering|next-upstream-.*|stream-.*|protocol-header-timeout)|` +
-		`(?:gzip|brotli)-level|gzip-disable|grpc-buffer-size-kb|server-tokens|disable-ipv6-dns|nginx-status-.*|debug-connections|global-auth-cache-.*|` +
-		`strict-validate-path-type|global-allowed-response-headers|use-geoip|geoip2-.*|limit-conn-.*)$`)
-	telemetryKey = regexp.MustCompile(`log|^(?:enable-open(?:telemetry|tracing)|(?:opentelemetry|opentracing|otlp|otel|jaeger|zipkin|datadog)-.*)$`)
-)
-
-// otherKeys maps the keys that Aether does not implement to the value that matches Aether, and to what happens instead.
-var otherKeys = map[string][2]string{
-	"allow-backend-server-header":     {"false", "the proxy manages the header Server itself"},
-	"allow-cross-namespace-resources": {"false", "an Ingress can use only the Secrets of its own namespace"},
-	"allow-snippet-annotations":       {"true", "Aether applies the snippets of every Ingress; forbid them with an admission policy"},
-	"annotations-risk-level":          {"Critical", "Aether also serves Ingresses with annotations of a higher risk; forbid them with an admission policy"},
-	"default-type":                    {"text/html", "set default_type in commonSnippet"},
-	"disable-ipv6":                    {"false", "the Gateway's Service decides the address families"},
-	"enable-ocsp":                     {"false", "OCSP responses are not stapled"},
-	"generate-request-id":             {"true", "every request gets an ID"},
-	"http-redirect-code":              {"308", "the redirect to HTTPS has the status 308"},
-	"ignore-invalid-headers":          {"true", "headers with invalid names are rejected"},
-	"limit-rate":                      {"0", "responses are not slowed down"},
-	"limit-rate-after":                {"0", "responses are not slowed down"},
-	"limit-req-status-code":           {"503", "a rate limit of an Ingress answers 503"},
-	"no-auth-locations":               {"/.well-known/acme-challenge", "only ACME challenges skip authentication"},
-	"no-tls-redirect-locations":       {"/.well-known/acme-challenge", "only ACME challenges skip the redirect to HTTPS"},
-	"global-auth-request-redirect":    {"", "X-Auth-Request-Redirect has the request's own path"},
-	"proxy-ssl-location-only":         {"false", "the TLS settings for backends apply to the paths of their own Ingress"},
-	"relative-redirects":              {"false", "redirects have absolute URLs"},
-	"retry-non-idempotent":            {"false", "set retry and retryNonIdempotent in a TrafficPolicy"},
-	"service-upstream":                {"false", missing["service-upstream"]},
-	"ssl-ciphers":                     {"", "the Gateway has fixed cipher suites, all with forward secrecy"},
-	"ssl-ecdh-curve":                  {"auto", "the Gateway has fixed curves"},
-	"ssl-reject-handshake":            {"false", "unknown server names get the default certificate"},
-	"stream-snippet":                  {"", missing["stream-snippet"]},
-	"use-geoip2":                      {"false", "there are no GeoIP variables"},
-	"use-http2":                       {"true", "HTTPS listeners always offer HTTP/2"},
-	"annotation-value-word-blocklist": {"", "the values of annotations are not filtered; snippets are never executed"},
-}
-
-// restrictingKeys maps the keys that can restrict access to the reason why they are not converted.
-var restrictingKeys = map[string]string{
-	"bind-address":                 "a Gateway listens on all addresses of its proxies",
-	"enable-modsecurity":           "Aether has no web application firewall",
-	"enable-owasp-modsecurity-crs": "Aether has no web application firewall",
-	"modsecurity-snippet":          "Aether has no web application firewall",
-	"http-snippet":                 "only location-snippet is converted",
-	"main-snippet":                 "only location-snippet is converted",
-	"plugins":                      "Lua plugins are not supported",
-}
-
-// rest reports the keys that no setting has read.
-func (r *configReader) rest() {
+// checkKeys reports the keys that the catalog does not count as converted.
+func (r *configReader) checkKeys() {
 	for _, name := range key.Sorted(r.data, strings.Compare) {
-		if r.read[name] {
-			continue
-		}
-		value := r.text(name)
-		switch other, known := otherKeys[name]; {
-		case value == "" || known && strings.EqualFold(value, other[0]) || restrictingKeys[name] != "" && strings.EqualFold(value, "false"):
-		case restrictingKeys[name] != "":
-			r.unsupported(name, "%s", restrictingKeys[name])
-		case known:
-			r.differs(name, "the key is not converted: %s", other[1])
-		case harmlessKey.MatchString(name):
-			r.report(report.ReasonSettingIgnored, name, "the key is not converted, because it concerns only nginx")
-		case telemetryKey.MatchString(name):
-			r.differs(name, "the key is not converted: a MeshConfig configures logs and traces")
-		default:
+		s, known := catalogIndex()[ConfigMapKey][name]
+		switch {
+		case r.text(name) == "":
+		case !known:
 			r.differs(name, "the key is unknown, and is not converted")
+		case s.Support == Unnoticed:
+			r.report(report.ReasonSettingIgnored, name, "the key is not converted, because it %s", s.Text)
+		case !s.deviates(r.text):
+		case s.Support == Unsupported:
+			r.unsupported(name, "%s", s.Text)
+		case s.Support == Partial:
+			r.differs(name, "%s", s.Text)
+		default:
+			r.differs(name, "the key is not converted: %s", s.Text)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"encoding/json"
 	"maps"
 	"strings"
 	"testing"
@@ -26,6 +27,13 @@ func TestConfigMapReportsKeysThatAreNotConverted(t *testing.T) {
 		{"location-snippet", "add_header A b;", ""},
 		{"worker-processes", "4", report.ReasonSettingIgnored},
 		{"http-redirect-code", "301", report.ReasonBehaviorDiffers},
+		{"proxy-request-buffering", "off", ""},
+		{"proxy-request-buffering", "on", report.ReasonBehaviorDiffers},
+		{"use-proxy-protocol", "true", report.ReasonBehaviorDiffers},
+		{"client-header-timeout", "120", report.ReasonBehaviorDiffers},
+		{"proxy-connect-timeout", "600", report.ReasonBehaviorDiffers},
+		{"upstream-keepalive-timeout", "0", report.ReasonBehaviorDiffers},
+		{"worker-colour", "red", report.ReasonBehaviorDiffers},
 		{"hsts", "maybe", report.ReasonBehaviorDiffers},
 		{"keep-alive", "long", report.ReasonBehaviorDiffers},
 		{"add-headers", "edge/missing", report.ReasonBehaviorDiffers},
@@ -91,10 +99,89 @@ func TestEditsOfResponsesBecomeDefaults(t *testing.T) {
 	}
 }
 
-func TestEveryKeyThatIsNotConvertedHasAReason(t *testing.T) {
-	for name, other := range otherKeys {
-		if other[1] == "" {
-			t.Errorf("%s has no reason", name)
+// settingsJSON converts keys. Any ConfigMap that they name has one header.
+func settingsJSON(t *testing.T, data map[string]string) string {
+	t.Helper()
+	s := ReadConfigMap(data, func(key.Name) (*corev1.ConfigMap, error) {
+		return &corev1.ConfigMap{Data: map[string]string{"X-A": "b"}}, nil
+	})
+	s.Findings = nil
+	text, err := json.Marshal(s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestEachConvertedKeyHasAnEffect(t *testing.T) {
+	type keys = map[string]string
+	forwarded, check := keys{"use-forwarded-headers": "true"}, keys{"global-auth-url": "http://sso.auth.svc/", "global-auth-signin": "/login"}
+	compressed := keys{"use-gzip": "true", "enable-brotli": "true"}
+	for name, c := range map[string]struct {
+		value, want string
+		beside      keys
+	}{
+		"allowlist-source-range":  {"10.0.0.0/8", `"allowlist-source-range":"10.0.0.0/8"`, nil},
+		"whitelist-source-range":  {"10.0.0.0/8", `"whitelist-source-range":"10.0.0.0/8"`, nil},
+		"denylist-source-range":   {"10.0.0.0/8", `"denylist-source-range":"10.0.0.0/8"`, nil},
+		"custom-http-errors":      {"404", `"custom-http-errors":"404"`, nil},
+		"force-ssl-redirect":      {"true", `"force-ssl-redirect":"true"`, nil},
+		"ssl-redirect":            {"false", `"ssl-redirect":"false"`, nil},
+		"preserve-trailing-slash": {"true", `"preserve-trailing-slash":"true"`, nil},
+		"load-balance":            {"round_robin", `"load-balance":"round_robin"`, nil},
+		"upstream-hash-by":        {"$host", `"upstream-hash-by":"$host"`, nil},
+		"proxy-body-size":         {"8m", `"proxy-body-size":"8m"`, nil},
+		"proxy-cookie-domain":     {"a b", `"proxy-cookie-domain":"a b"`, nil},
+		"proxy-cookie-path":       {"/a /", `"proxy-cookie-path":"/a /"`, nil},
+		"proxy-next-upstream":     {"off", `"proxy-next-upstream":"off"`, nil},
+		"proxy-read-timeout":      {"5", `"proxy-read-timeout":"5"`, nil},
+		"proxy-send-timeout":      {"5", `"proxy-send-timeout":"5"`, nil},
+		"proxy-redirect-from":     {"/a", `"proxy-redirect-from":"/a"`, nil},
+		"proxy-redirect-to":       {"/b", `"proxy-redirect-to":"/b"`, nil},
+
+		"hsts":                          {"false", `"strictTransportSecurity":""`, nil},
+		"hsts-include-subdomains":       {"false", `"max-age=31536000"`, nil},
+		"hsts-max-age":                  {"5", "max-age=5;", nil},
+		"hsts-preload":                  {"true", "; preload", nil},
+		"add-headers":                   {"edge/headers", `more_set_headers \"X-A: b\"`, nil},
+		"proxy-set-headers":             {"edge/headers", `proxy_set_header \"X-A\" \"b\"`, nil},
+		"hide-headers":                  {"Server", `proxy_hide_header \"Server\"`, nil},
+		"block-referers":                {"~spam", `$http_referer ~ \"(?:spam)\") { return 403`, nil},
+		"block-user-agents":             {"~bot", `$http_user_agent ~ \"(?:bot)\") { return 403`, nil},
+		"block-cidrs":                   {"192.0.2.1", `"Blocked":["192.0.2.1/32"]`, nil},
+		"location-snippet":              {"deny all;", `"commonSnippet":"deny all;`, nil},
+		"server-snippet":                {"more_clear_headers A;", `"commonSnippet":"more_clear_headers A;`, nil},
+		"proxy-add-original-uri-header": {"true", "X-Original-URI $request_uri", nil},
+		"compute-full-forwarded-for":    {"true", "X-Forwarded-For $full_x_forwarded_for", forwarded},
+		"use-forwarded-headers":         {"true", `"cidrs":["0.0.0.0/0"]`, nil},
+		"enable-real-ip":                {"true", `"cidrs":["0.0.0.0/0"]`, nil},
+		"proxy-real-ip-cidr":            {"10.0.0.0/8", `"cidrs":["10.0.0.0/8"]`, forwarded},
+		"forwarded-for-header":          {"X-Client", `"addressHeader":"X-Client"`, forwarded},
+		"use-proxy-protocol":            {"true", `"proxyProtocol":{"mode":"Require"`, nil},
+		"enable-underscores-in-headers": {"true", `"headersWithUnderscores":"Allow"`, nil},
+		"keep-alive":                    {"5", `"clients":{"idleTimeoutSeconds":5}`, nil},
+		"large-client-header-buffers":   {"4 32k", `"maxHeadersKiB":128`, nil},
+		"proxy-buffer-size":             {"64k", `"maxHeadersKiB":64`, nil},
+		"ssl-protocols":                 {"TLSv1.3", `"minVersion":"1.3"`, nil},
+		"proxy-connect-timeout":         {"7", `"connectTimeoutMilliseconds":7000`, nil},
+		"upstream-keepalive-timeout":    {"5", `"backends":{"idleTimeoutSeconds":5}`, nil},
+		"enable-brotli":                 {"true", `["Brotli"]`, nil},
+		"use-gzip":                      {"true", `["Gzip"]`, nil},
+		"brotli-min-length":             {"50", `"minBytes":50`, compressed},
+		"gzip-min-length":               {"50", `"minBytes":50`, compressed},
+		"brotli-types":                  {"text/css", `["text/css","text/html"]`, compressed},
+		"gzip-types":                    {"text/css", `["text/css","text/html"]`, compressed},
+
+		"global-auth-url":                   {"http://sso.auth.svc/", `"name":"sso","namespace":"auth"`, nil},
+		"global-auth-method":                {"POST", `"method":"POST"`, check},
+		"global-auth-response-headers":      {"X-User", `"identityHeaders":["x-user"]`, check},
+		"global-auth-signin":                {"/start", `"signInURL":"/start"`, check},
+		"global-auth-signin-redirect-param": {"back", "/login?back=", check},
+		"global-auth-snippet":               {"deny all;", ClosingDirective, check},
+	} {
+		before, after := settingsJSON(t, c.beside), settingsJSON(t, put(maps.Clone(c.beside), name, c.value))
+		if strings.Contains(before, c.want) || !strings.Contains(after, c.want) {
+			t.Errorf("%s: got %s, and %s without the key; want %s only with it", name, after, before, c.want)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func isUnavailable(r expansion.Rule) bool { return r.Direct != nil && r.Direct.S
 func isUnsupported(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }
 
 func FuzzEveryUnavailablePathHasAFinding(f *testing.F) {
-	for _, name := range implemented {
+	for _, name := range annotationNames() {
 		for _, value := range []string{"", "true", "-1", "$", "/$9?$", "99999999999999999999m", "a b\n\x00é", "http://[", "}"} {
 			f.Add("/a(.*)", name, value)
 		}

@@ -74,7 +74,7 @@ func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Pro
 	r.readAccess()
 	r.readTraffic()
 	r.readHost()
-	r.readRest()
+	r.checkAnnotations()
 	if !blocked.IsZero() {
 		in.denied, in.blocked, in.findings = true, true, append(in.findings, blocked)
 		if in.host != nil && in.host.snippet != nil { // it may have protected the paths of other Ingresses

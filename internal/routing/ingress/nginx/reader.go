@@ -24,11 +24,10 @@ const DefaultPrefix = "nginx.ingress.kubernetes.io"
 type reader struct {
 	in     *Ingress
 	values map[string]string // those that the Ingress sets
-	read   map[string]bool   // the names with a value that some setting has asked for
 }
 
 func newReader(o *networkingv1.Ingress, class *expansion.Class) *reader {
-	r := &reader{in: &Ingress{object: o, class: class}, values: map[string]string{}, read: map[string]bool{}}
+	r := &reader{in: &Ingress{object: o, class: class}, values: map[string]string{}}
 	for name, value := range o.Annotations {
 		if short, has := strings.CutPrefix(name, r.in.prefix()); has {
 			r.values[short] = value
@@ -48,12 +47,7 @@ func (r *reader) field(name string) string { return r.in.field(name) }
 
 // text returns the value of an annotation without surrounding space, or else the class's default.
 func (r *reader) text(name string) string {
-	own, isOwn := r.values[name]
-	fallback, hasDefault := r.in.class.Spec.DefaultAnnotations[name]
-	if isOwn || hasDefault {
-		r.read[name] = true
-	}
-	return cmp.Or(strings.TrimSpace(own), strings.TrimSpace(fallback))
+	return cmp.Or(strings.TrimSpace(r.values[name]), strings.TrimSpace(r.in.class.Spec.DefaultAnnotations[name]))
 }
 
 func (r *reader) report(reason, name, format string, args ...any) {

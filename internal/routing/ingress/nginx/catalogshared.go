@@ -1,0 +1,31 @@
+package nginx
+
+// Explanations that both an annotation and a key of another name have.
+const (
+	checkCookies       = "the cookies of the check reach the client whatever the status"
+	fixedCheckRedirect = "the header X-Auth-Request-Redirect always holds the request's path"
+	fixedCiphers       = "the Gateway has fixed cipher suites, all with forward secrecy"
+	noCheckCache       = "results are not cached, so the service gets a check for every request"
+	noFirewall         = "Aether has no web application firewall"
+)
+
+// sharedSettings returns the settings that are both an annotation and a key, and that only the catalog knows.
+func sharedSettings() []settingGroup {
+	return []settingGroup{
+		group(Differs, `proxy-request-buffering=off`,
+			"request bodies are streamed, so a chunked body has no Content-Length, and a slow upload occupies the backend"),
+		group(Differs, `proxy-buffering=off`, "responses are streamed, so a slow client occupies the backend"),
+		group(Differs, `proxy-http-version=1.1`, "backends get HTTP/1.1"),
+		group(Differs, `proxy-next-upstream-tries proxy-next-upstream-timeout=0`, "a request gets up to six attempts; set retry in a TrafficPolicy"),
+		group(Differs, `disable-proxy-intercept-errors=false`, "error pages also replace the responses of backends"),
+		group(Differs, `limit-rate=0 limit-rate-after=0`, "responses are not slowed down"),
+		group(Differs, `service-upstream=false`, "requests go directly to the Service's endpoints, and not to its cluster IP"),
+		group(Differs, `ssl-ciphers`, fixedCiphers),
+		group(Differs, `stream-snippet`, "the snippet is not served; use a TCPRoute or UDPRoute"),
+		group(Differs, `use-port-in-redirects=false`, "the redirect to HTTPS has no port"),
+
+		group(Unnoticed, `client-body-buffer-size`, "decides only whether nginx holds a request body in memory or in a file"),
+		group(Unnoticed, `proxy-buffers-number proxy-busy-buffers-size proxy-max-temp-file-size`,
+			"sizes the buffers of proxy-buffering, which has its own finding"),
+	}
+}
