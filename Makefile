@@ -32,7 +32,7 @@ EMBEDDED  := internal/source/crd/gateway-api/.from-go-mod
 PROTOS    := $(wildcard api/*/v1/*.proto)
 GENERATED := $(wildcard api/*/v1/*.pb.go api/*/v1/zz_generated.*.go api/*/v1/*/zz_generated.*.go charts/crds/templates/*.yaml examples/README.md docs/reference/features.md \
              docs/reference/configuration.md docs/reference/commands.md docs/reference/codes.md docs/reference/values.md \
-             docs/reference/ingress-settings.md charts/aether/templates/_kinds.tpl)
+             docs/reference/ingress-settings.md docs/reference/ingress-differences.md charts/aether/templates/_kinds.tpl)
 # Files with tests that are too slow for CI. Only long-test runs them.
 LONG_FILES := $(shell grep -rlE '^//go:build.*[ (]long([ )]|$$)' --include='*_test.go' --exclude-dir=.build .)
 # The test runner is cached separately, so that running tests does not build the other tools.

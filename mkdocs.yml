@@ -123,6 +123,7 @@ nav:
           - reference/ingress.md
           - reference/ingress-nginx.md
           - reference/ingress-settings.md
+          - reference/ingress-differences.md
           - reference/ingress-controllers.md
           - reference/ingress-conversion.md
           - reference/http.md

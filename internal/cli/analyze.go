@@ -160,6 +160,7 @@ func (a *analysis) report(out io.Writer, in *load.Input) error {
 			return err
 		}
 	} else {
+		printGeneralDifferences(out, verdicts)
 		for _, f := range list {
 			fmt.Fprintln(out, printer.OneLine(formatFinding(f)))
 		}
@@ -172,6 +173,20 @@ func (a *analysis) report(out io.Writer, in *load.Input) error {
 		return checkError{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
 	}
 	return nil
+}
+
+// printGeneralDifferences precedes the findings, so that the long list does not push them off the screen.
+func printGeneralDifferences(out io.Writer, verdicts []analyze.Finding) {
+	i := slices.IndexFunc(verdicts, func(f analyze.Finding) bool { return len(f.GeneralDifferences) > 0 })
+	if i < 0 {
+		return
+	}
+	fmt.Fprintf(out, "General differences from ingress-nginx, whatever the verdict (--ignore %s hides them and the counts):\n", verdicts[i].Code)
+	for _, d := range verdicts[i].GeneralDifferences {
+		line := fmt.Sprintf("  %s: %s (ingress-nginx: %s)", d.Topic, d.Aether, d.IngressNginx)
+		fmt.Fprintln(out, strings.ReplaceAll(line, "`", ""))
+	}
+	fmt.Fprintln(out)
 }
 
 // fails reports whether a finding makes the command exit with status 1. Missing permission to list

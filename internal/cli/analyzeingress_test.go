@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/routing/ingress/nginx"
 )
 
 // clusterWithoutAether starts an API server that has two Ingresses and no CRDs, and returns its kubeconfig.
@@ -79,6 +80,23 @@ func TestAnalyzeIngressFlags(t *testing.T) {
 		out, status, err := execute(t, in, strings.Fields("analyze - "+args)...)
 		if status != c.status || !strings.Contains(fmt.Sprint(out, err), c.want) {
 			t.Errorf("%s: exit status %d (%v), want %d and %q in:\n%s", args, status, err, c.status, c.want, out)
+		}
+	}
+}
+
+func TestAnalyzePrintsTheGeneralDifferencesOnce(t *testing.T) {
+	config, all := clusterWithoutAether(t), len(nginx.GeneralDifferences())
+	for flag, c := range map[string]struct {
+		text string
+		want int
+	}{
+		"--output=json":    {`"ingressNginx":`, all},
+		"--fail-on=error":  {"(ingress-nginx: ", all},
+		"--ignore=AET2321": {"(ingress-nginx: ", 0},
+	} {
+		out, status, err := execute(t, "", "analyze", "-A", "--kubeconfig", config, flag)
+		if got := strings.Count(out, c.text); status != 0 || got != c.want {
+			t.Errorf("%s: exit status %d (%v) and %d differences, want %d:\n%s", flag, status, err, got, c.want, out)
 		}
 	}
 }

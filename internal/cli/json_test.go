@@ -29,6 +29,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/source"
 )
 
@@ -51,6 +52,7 @@ func outputs() map[string]any {
 			Code: code.IngressVerdict, Severity: code.Info, Object: "Ingress/shop/web", Message: "identical", Verdict: analyze.Identical,
 		}, {
 			Code: code.IngressSummary, Severity: code.Info, Message: "m", Ingresses: &analyze.VerdictCounts{Identical: 1},
+			GeneralDifferences: []nginx.Difference{{Topic: "t", IngressNginx: "n", Aether: "a"}},
 		}},
 		"check": check.Report{Namespace: "aether-system", Checks: []check.Check{
 			{

@@ -24,9 +24,10 @@ const (
 // files returns the generated pages by path, relative to the repository root.
 func files(all []*example.Example, supported []gatewayv1.SupportedFeature) map[string]string {
 	return map[string]string{
-		readme:            index(all),
-		document:          table(all, supported),
-		nginxSettingsPage: nginxSettings(nginx.Catalog()),
+		readme:               index(all),
+		document:             table(all, supported),
+		nginxSettingsPage:    nginxSettings(nginx.Catalog()),
+		nginxDifferencesPage: nginxDifferences(nginx.GeneralDifferences()),
 	}
 }
 

@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/meshquota"
 )
@@ -129,6 +130,8 @@ type Finding struct {
 	Verdict    Verdict        `json:"verdict,omitempty"`    // only with [code.IngressVerdict]
 	Controller Verdict        `json:"controller,omitempty"` // only with [code.ControllerVerdict]
 	Ingresses  *VerdictCounts `json:"ingresses,omitempty"`  // only with [code.IngressSummary]
+
+	GeneralDifferences []nginx.Difference `json:"generalDifferences,omitempty"` // only with [code.IngressSummary]
 }
 
 // Run analyzes documents and returns findings sorted by file, line, object, path and code. It returns

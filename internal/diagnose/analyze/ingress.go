@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/report"
 )
 
@@ -136,7 +137,17 @@ func (a *analysis) verdicts() (list []Finding) {
 	}
 	c := VerdictCounts{Identical: counts[Identical], Different: counts[Different], Unsupported: counts[Unsupported]}
 	return append(sortFindings(list), Finding{
-		Code: code.IngressSummary, Severity: code.Info, Ingresses: &c,
+		Code: code.IngressSummary, Severity: code.Info, Ingresses: &c, GeneralDifferences: a.generalDifferences(),
 		Message: fmt.Sprintf("Ingresses: %d %s, %d %s, %d %s", c.Identical, Identical, c.Different, Different, c.Unsupported, Unsupported),
 	})
+}
+
+// generalDifferences returns nil unless a class has the dialect IngressNginx, or is assumed to.
+func (a *analysis) generalDifferences() []nginx.Difference {
+	for _, o := range a.objects {
+		if p, is := o.(*configv1.IngressParameters); is && p.Spec.Dialect == configv1.IngressDialectNginx {
+			return nginx.GeneralDifferences()
+		}
+	}
+	return nil
 }

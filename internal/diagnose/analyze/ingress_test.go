@@ -143,3 +143,12 @@ func TestIngressUsesItsListeners(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheDialectIngressNginxHasGeneralDifferences(t *testing.T) {
+	for dialect, want := range map[string]bool{"IngressNginx": true, "Standard": false} {
+		verdicts := translate(t, config(code.Anywhere), anIngress("shop", "aether")+anIngressClass(dialect)).Verdicts
+		if got := len(verdicts[len(verdicts)-1].GeneralDifferences) > 0; got != want {
+			t.Errorf("%s has general differences: got %t, want %t", dialect, got, want)
+		}
+	}
+}

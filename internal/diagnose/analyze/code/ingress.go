@@ -91,7 +91,7 @@ func ingresses() []Code {
 		},
 		{
 			ID: IngressSummary, Severity: Info, Title: "the number of Ingresses with each verdict",
-			Meaning: "This entry follows the verdicts. In JSON, the field ingresses holds the counts identical, different and unsupported. This entry never changes the exit status.",
+			Meaning: "This entry follows the verdicts. In JSON, the field ingresses holds the counts identical, different and unsupported. If a class has the dialect IngressNginx, the field generalDifferences lists the differences that no verdict covers, each with topic, ingressNginx and aether. The text output starts with them. This entry never changes the exit status.",
 			Fix:     "No action is needed.",
 		},
 	}
