@@ -117,7 +117,6 @@ func TestAmbiguousRequestsAreRejected(t *testing.T) {
 		"a host with a path":                   "GET / HTTP/1.1\r\nHost: a.example/b\r\n\r\n" + smuggled,
 		"a control character in the path":      "GET /a\x01b HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"a space in the path":                  "GET /a b HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
-		"a method that is not registered":      "FOO / HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"an invalid method":                    "G(T / HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"too many headers":                     "GET / HTTP/1.1\r\nHost: a.example\r\n" + strings.Repeat("X-A: a\r\n", 200) + "\r\n" + smuggled,
 		"headers that are too large":           "GET / HTTP/1.1\r\nHost: a.example\r\nX-A: " + strings.Repeat("a", 70<<10) + "\r\n\r\n",

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"net/url"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -56,12 +55,6 @@ var (
 	hostName = regexp.MustCompile(`^[-_a-z0-9]+(\.[-_a-z0-9]+)*$`)
 )
 
-// methods returns the methods that Envoy's HTTP/1 parser accepts and routes by path.
-func methods() []string {
-	return strings.Fields(`ACL BIND CHECKOUT COPY DELETE GET HEAD LINK LOCK M-SEARCH MERGE MKACTIVITY MKCALENDAR MKCOL MOVE NOTIFY
-		OPTIONS PATCH POST PROPFIND PROPPATCH PURGE PUT REBIND REPORT SEARCH SOURCE SUBSCRIBE TRACE UNBIND UNLINK UNLOCK UNSUBSCRIBE`)
-}
-
 // NewRequest validates a request. The path is not normalized, as with curl --path-as-is.
 func NewRequest(in Input) (Request, error) {
 	if size := len(in.URL) + len(strings.Join(in.Headers, "")); size > maxRequestBytes {
@@ -78,8 +71,9 @@ func NewRequest(in Input) (Request, error) {
 		return Request{}, fmt.Errorf("%s has no method, headers, path or query; remove them, or use an http or https URL", r.protocol)
 	}
 	r.http.Client = cmp.Or(in.Client, netip.MustParseAddr(DefaultClient))
-	if r.http.Method = strings.ToUpper(cmp.Or(in.Method, "GET")); !slices.Contains(methods(), r.http.Method) {
-		return Request{}, fmt.Errorf("method %q: proxies do not route it; use a registered HTTP method other than CONNECT", in.Method)
+	r.http.Method = strings.ToUpper(cmp.Or(in.Method, "GET"))
+	if !token.MatchString(r.http.Method) || r.http.Method == "CONNECT" {
+		return Request{}, fmt.Errorf("method %q: proxies do not route it; use an HTTP method other than CONNECT", in.Method)
 	}
 	headerErr := r.setHeaders(in.Headers)
 	return r, headerErr

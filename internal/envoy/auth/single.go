@@ -41,9 +41,7 @@ func firstMatch(p *wire.Packer, rules ...*matchv3.Matcher_MatcherList_FieldMatch
 }
 
 func headerRule(p *wire.Packer, header, regex string, action rbacconfigv3.RBAC_Action) *matchv3.Matcher_MatcherList_FieldMatcher {
-	value := &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_SafeRegex{SafeRegex: &matchv3.RegexMatcher{
-		EngineType: &matchv3.RegexMatcher_GoogleRe2{GoogleRe2: &matchv3.RegexMatcher_GoogleRE2{}}, Regex: regex,
-	}}}
+	value := wire.MatcherRegex(regex)
 	return &matchv3.Matcher_MatcherList_FieldMatcher{
 		Predicate: &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 			SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{

@@ -66,6 +66,7 @@ func callManager(p *wire.Packer) *hcmv3.HttpConnectionManager {
 		ForwardClientCertDetails:   hcmv3.HttpConnectionManager_ALWAYS_FORWARD_ONLY,
 		MaxRequestHeadersKb:        wrapperspb.UInt32(maxCallKiB),
 		CommonHttpProtocolOptions:  &corev3.HttpProtocolOptions{MaxHeadersCount: wrapperspb.UInt32(maxCallHeaders)},
+		HttpProtocolOptions:        &corev3.Http1ProtocolOptions{AllowCustomMethods: true}, // a check can have the client's method
 		HttpFilters:                []*hcmv3.HttpFilter{{Name: "envoy.filters.http.router", ConfigType: &hcmv3.HttpFilter_TypedConfig{TypedConfig: router}}},
 		RouteSpecifier: &hcmv3.HttpConnectionManager_RouteConfig{RouteConfig: &routev3.RouteConfiguration{
 			RequestHeadersToRemove: []string{wire.CallClusterHeader},

@@ -124,7 +124,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		HttpProtocolOptions:       c.http1Options(),
 		Http2ProtocolOptions:      c.http2Options(),
 		UpgradeConfigs:            c.upgradeConfigs(),
-		LocalReplyConfig:          localReplies(),
+		LocalReplyConfig:          gatewayReplies(),
 	}, nil
 }
 

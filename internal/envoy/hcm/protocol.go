@@ -79,6 +79,7 @@ func (s Settings) commonOptions() *corev3.HttpProtocolOptions {
 func (s Settings) http1Options() *corev3.Http1ProtocolOptions {
 	return &corev3.Http1ProtocolOptions{
 		AcceptHttp_10: true, DefaultHostForHttp_10: noHost, EnableTrailers: true, IgnoreHttp_11Upgrade: s.otherUpgrades(),
+		AllowCustomMethods: true, // guard rejects the ambiguous ones
 	}
 }
 

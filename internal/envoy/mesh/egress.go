@@ -205,7 +205,7 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 	if !e.Egress.IsEnforced() {
 		others = auditChain(e.Egress.Audit)
 	}
-	m := matcherList(slices.Concat(rules, []*rule{b.rule(e.isHTTP(), httpChain)}, bySNI, []*rule{b.rule(e.hasSNI(regex(`\C+`)), others)}, byAddress)...)
+	m := matcherList(slices.Concat(rules, []*rule{b.rule(e.isHTTP(), httpChain)}, bySNI, []*rule{b.rule(e.hasSNI(wire.MatcherRegex(`\C+`)), others)}, byAddress)...)
 	m.OnNoMatch = b.UseChain(others)
 	return m
 }
@@ -217,7 +217,7 @@ func (e egressListener) sniRules(d mesh.Outside, atPort *predicate) (rules []*ru
 		endsIn := func(text string) *predicate {
 			return e.hasSNI(&matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Suffix{Suffix: text}, IgnoreCase: true})
 		}
-		named = wire.AllOf(wire.AnyOf(endsIn(suffix), endsIn(suffix+".")), e.hasSNI(regex(`[-\w]+(\.[-\w]+)*\.?`)))
+		named = wire.AllOf(wire.AnyOf(endsIn(suffix), endsIn(suffix+".")), e.hasSNI(wire.MatcherRegex(`[-\w]+(\.[-\w]+)*\.?`)))
 	}
 	if !e.Egress.IsEnforced() {
 		return []*rule{e.b.rule(wire.AllOf(atPort, named), addressChain(d))}
@@ -241,7 +241,7 @@ func (e egressListener) isHTTP() *predicate {
 	}
 	return wire.AllOf(
 		not(matches(e.b.MatcherExtension("transport", &inputv3.TransportProtocolInput{}), exact(tlsProtocol))),
-		matches(e.b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), regex(versions)))
+		matches(e.b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), wire.MatcherRegex(versions)))
 }
 
 // isTo matches the original destination. It skips IPv6 ranges in a pod without IPv6, whose kernel may lack it.

@@ -35,12 +35,6 @@ func each[T any](values []T, to func(T) *predicate) (list []*predicate) {
 	return list
 }
 
-func regex(pattern string) *matchv3.StringMatcher {
-	return &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_SafeRegex{SafeRegex: &matchv3.RegexMatcher{
-		EngineType: &matchv3.RegexMatcher_GoogleRe2{GoogleRe2: &matchv3.RegexMatcher_GoogleRE2{}}, Regex: pattern,
-	}}}
-}
-
 func (b *builder) rule(when *predicate, chain string) *rule {
 	return &rule{Predicate: when, OnMatch: b.UseChain(chain)}
 }

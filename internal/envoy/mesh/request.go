@@ -47,7 +47,7 @@ func newRequestMatcher(b *builder) requestMatcher {
 	// Envoy denies a request if it comes to an input that the request lacks, as the certificate of a relayed one.
 	// Each rule therefore looks at the SNI first.
 	direct := byIdentity(b.MatcherExtension("san", &sslv3.UriSanInput{}), b.MatcherExtension("sni", &inputv3.ServerNameInput{}))
-	direct.anyPort = matches(direct.port, regex(`.+`))
+	direct.anyPort = matches(direct.port, wire.MatcherRegex(`.+`))
 	return requestMatcher{b: b, direct: direct, relayed: relayedCall(b), method: header(":method"), path: header(":path"), upgrade: header(hcm.ClientUpgradeHeader)}
 }
 
@@ -67,7 +67,7 @@ func (m requestMatcher) decide(r *mesh.Rules) *matchv3.Matcher {
 		requests = append(requests, one.Requests...)
 	}
 	if len(requests) > 0 {
-		otherUpgrade := wire.AllOf(matches(m.upgrade, regex(`\C+`)), not(matches(m.upgrade, anyCase("websocket"))))
+		otherUpgrade := wire.AllOf(matches(m.upgrade, wire.MatcherRegex(`\C+`)), not(matches(m.upgrade, anyCase("websocket"))))
 		only(wire.AnyOf(matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
 	}
 	if slices.ContainsFunc(requests, func(r mesh.RequestMatch) bool { return len(r.Paths) > 0 }) {
@@ -144,5 +144,5 @@ func (m requestMatcher) requests(list []mesh.RequestMatch, deny bool) *predicate
 
 // hasPath ignores the query. \C also matches bytes that are not UTF-8.
 func (m requestMatcher) hasPath(expression string) *predicate {
-	return matches(m.path, regex(`(?:`+expression+`)(?:\?\C*)?`))
+	return matches(m.path, wire.MatcherRegex(`(?:`+expression+`)(?:\?\C*)?`))
 }

@@ -312,12 +312,9 @@ filter_chains:
               rules:
                 action: DENY
                 policies:
-                  several-hosts:
+                  ambiguous-request:
                     permissions:
-                    - header:
-                        name: :authority
-                        string_match:
-                          contains: ','
+                    - any: true
                     principals:
                     - any: true
           xds_matcher:
@@ -330,14 +327,26 @@ filter_chains:
                       '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
                 predicate:
                   not_matcher:
-                    single_predicate:
-                      input:
-                        name: authority
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                          header_name: :authority
-                      value_match:
-                        contains: ','
+                    or_matcher:
+                      predicate:
+                      - single_predicate:
+                          input:
+                            name: authority
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :authority
+                          value_match:
+                            contains: ','
+                      - single_predicate:
+                          input:
+                            name: method
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :method
+                          value_match:
+                            safe_regex:
+                              google_re2: {}
+                              regex: '[^a-z]*[a-z]\C*'
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -632,6 +641,7 @@ filter_chains:
           suppress_envoy_headers: true
       http_protocol_options:
         accept_http_10: true
+        allow_custom_methods: true
         default_host_for_http_10: '[::]'
         enable_trailers: true
         ignore_http_11_upgrade:
@@ -656,6 +666,16 @@ filter_chains:
                   default_value: 507
                   runtime_key: aether.local_reply.not_kept
           status_code: 503
+        - body:
+            inline_string: The method must be in upper case.
+          filter:
+            header_filter:
+              header:
+                name: :method
+                string_match:
+                  safe_regex:
+                    regex: '[^a-z]*[a-z]\C*'
+          status_code: 400
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -936,12 +956,9 @@ filter_chains:
               rules:
                 action: DENY
                 policies:
-                  several-hosts:
+                  ambiguous-request:
                     permissions:
-                    - header:
-                        name: :authority
-                        string_match:
-                          contains: ','
+                    - any: true
                     principals:
                     - any: true
           xds_matcher:
@@ -954,14 +971,26 @@ filter_chains:
                       '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
                 predicate:
                   not_matcher:
-                    single_predicate:
-                      input:
-                        name: authority
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                          header_name: :authority
-                      value_match:
-                        contains: ','
+                    or_matcher:
+                      predicate:
+                      - single_predicate:
+                          input:
+                            name: authority
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :authority
+                          value_match:
+                            contains: ','
+                      - single_predicate:
+                          input:
+                            name: method
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :method
+                          value_match:
+                            safe_regex:
+                              google_re2: {}
+                              regex: '[^a-z]*[a-z]\C*'
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -1256,6 +1285,7 @@ filter_chains:
           suppress_envoy_headers: true
       http_protocol_options:
         accept_http_10: true
+        allow_custom_methods: true
         default_host_for_http_10: '[::]'
         enable_trailers: true
         ignore_http_11_upgrade:
@@ -1280,6 +1310,16 @@ filter_chains:
                   default_value: 507
                   runtime_key: aether.local_reply.not_kept
           status_code: 503
+        - body:
+            inline_string: The method must be in upper case.
+          filter:
+            header_filter:
+              header:
+                name: :method
+                string_match:
+                  safe_regex:
+                    regex: '[^a-z]*[a-z]\C*'
+          status_code: 400
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -1567,12 +1607,9 @@ filter_chains:
               rules:
                 action: DENY
                 policies:
-                  several-hosts:
+                  ambiguous-request:
                     permissions:
-                    - header:
-                        name: :authority
-                        string_match:
-                          contains: ','
+                    - any: true
                     principals:
                     - any: true
           xds_matcher:
@@ -1585,14 +1622,26 @@ filter_chains:
                       '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
                 predicate:
                   not_matcher:
-                    single_predicate:
-                      input:
-                        name: authority
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                          header_name: :authority
-                      value_match:
-                        contains: ','
+                    or_matcher:
+                      predicate:
+                      - single_predicate:
+                          input:
+                            name: authority
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :authority
+                          value_match:
+                            contains: ','
+                      - single_predicate:
+                          input:
+                            name: method
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :method
+                          value_match:
+                            safe_regex:
+                              google_re2: {}
+                              regex: '[^a-z]*[a-z]\C*'
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -1887,6 +1936,7 @@ filter_chains:
           suppress_envoy_headers: true
       http_protocol_options:
         accept_http_10: true
+        allow_custom_methods: true
         default_host_for_http_10: '[::]'
         enable_trailers: true
         ignore_http_11_upgrade:
@@ -1911,6 +1961,16 @@ filter_chains:
                   default_value: 507
                   runtime_key: aether.local_reply.not_kept
           status_code: 503
+        - body:
+            inline_string: The method must be in upper case.
+          filter:
+            header_filter:
+              header:
+                name: :method
+                string_match:
+                  safe_regex:
+                    regex: '[^a-z]*[a-z]\C*'
+          status_code: 400
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -2194,12 +2254,9 @@ filter_chains:
               rules:
                 action: DENY
                 policies:
-                  several-hosts:
+                  ambiguous-request:
                     permissions:
-                    - header:
-                        name: :authority
-                        string_match:
-                          contains: ','
+                    - any: true
                     principals:
                     - any: true
           xds_matcher:
@@ -2212,14 +2269,26 @@ filter_chains:
                       '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
                 predicate:
                   not_matcher:
-                    single_predicate:
-                      input:
-                        name: authority
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                          header_name: :authority
-                      value_match:
-                        contains: ','
+                    or_matcher:
+                      predicate:
+                      - single_predicate:
+                          input:
+                            name: authority
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :authority
+                          value_match:
+                            contains: ','
+                      - single_predicate:
+                          input:
+                            name: method
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :method
+                          value_match:
+                            safe_regex:
+                              google_re2: {}
+                              regex: '[^a-z]*[a-z]\C*'
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -2514,6 +2583,7 @@ filter_chains:
           suppress_envoy_headers: true
       http_protocol_options:
         accept_http_10: true
+        allow_custom_methods: true
         default_host_for_http_10: '[::]'
         enable_trailers: true
         ignore_http_11_upgrade:
@@ -2538,6 +2608,16 @@ filter_chains:
                   default_value: 507
                   runtime_key: aether.local_reply.not_kept
           status_code: 503
+        - body:
+            inline_string: The method must be in upper case.
+          filter:
+            header_filter:
+              header:
+                name: :method
+                string_match:
+                  safe_regex:
+                    regex: '[^a-z]*[a-z]\C*'
+          status_code: 400
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s

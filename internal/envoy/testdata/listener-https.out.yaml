@@ -255,12 +255,9 @@ filter_chains:
               rules:
                 action: DENY
                 policies:
-                  several-hosts:
+                  ambiguous-request:
                     permissions:
-                    - header:
-                        name: :authority
-                        string_match:
-                          contains: ','
+                    - any: true
                     principals:
                     - any: true
           xds_matcher:
@@ -273,14 +270,26 @@ filter_chains:
                       '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
                 predicate:
                   not_matcher:
-                    single_predicate:
-                      input:
-                        name: authority
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                          header_name: :authority
-                      value_match:
-                        contains: ','
+                    or_matcher:
+                      predicate:
+                      - single_predicate:
+                          input:
+                            name: authority
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :authority
+                          value_match:
+                            contains: ','
+                      - single_predicate:
+                          input:
+                            name: method
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :method
+                          value_match:
+                            safe_regex:
+                              google_re2: {}
+                              regex: '[^a-z]*[a-z]\C*'
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -575,6 +584,7 @@ filter_chains:
           suppress_envoy_headers: true
       http_protocol_options:
         accept_http_10: true
+        allow_custom_methods: true
         default_host_for_http_10: '[::]'
         enable_trailers: true
         ignore_http_11_upgrade:
@@ -599,6 +609,16 @@ filter_chains:
                   default_value: 507
                   runtime_key: aether.local_reply.not_kept
           status_code: 503
+        - body:
+            inline_string: The method must be in upper case.
+          filter:
+            header_filter:
+              header:
+                name: :method
+                string_match:
+                  safe_regex:
+                    regex: '[^a-z]*[a-z]\C*'
+          status_code: 400
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -851,12 +871,9 @@ filter_chains:
               rules:
                 action: DENY
                 policies:
-                  several-hosts:
+                  ambiguous-request:
                     permissions:
-                    - header:
-                        name: :authority
-                        string_match:
-                          contains: ','
+                    - any: true
                     principals:
                     - any: true
           xds_matcher:
@@ -869,14 +886,26 @@ filter_chains:
                       '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
                 predicate:
                   not_matcher:
-                    single_predicate:
-                      input:
-                        name: authority
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                          header_name: :authority
-                      value_match:
-                        contains: ','
+                    or_matcher:
+                      predicate:
+                      - single_predicate:
+                          input:
+                            name: authority
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :authority
+                          value_match:
+                            contains: ','
+                      - single_predicate:
+                          input:
+                            name: method
+                            typed_config:
+                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+                              header_name: :method
+                          value_match:
+                            safe_regex:
+                              google_re2: {}
+                              regex: '[^a-z]*[a-z]\C*'
       - name: aether.miss
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
@@ -1171,6 +1200,7 @@ filter_chains:
           suppress_envoy_headers: true
       http_protocol_options:
         accept_http_10: true
+        allow_custom_methods: true
         default_host_for_http_10: '[::]'
         enable_trailers: true
         ignore_http_11_upgrade:
@@ -1195,6 +1225,16 @@ filter_chains:
                   default_value: 507
                   runtime_key: aether.local_reply.not_kept
           status_code: 503
+        - body:
+            inline_string: The method must be in upper case.
+          filter:
+            header_filter:
+              header:
+                name: :method
+                string_match:
+                  safe_regex:
+                    regex: '[^a-z]*[a-z]\C*'
+          status_code: 400
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s

@@ -56,3 +56,10 @@ func (p *Packer) InRanges(address *xdscorev3.TypedExtensionConfig, ranges []neti
 		},
 	}}
 }
+
+// MatcherRegex matches the values that an RE2 pattern matches as a whole.
+func MatcherRegex(pattern string) *matchv3.StringMatcher {
+	return &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_SafeRegex{SafeRegex: &matchv3.RegexMatcher{
+		EngineType: &matchv3.RegexMatcher_GoogleRe2{GoogleRe2: &matchv3.RegexMatcher_GoogleRE2{}}, Regex: pattern,
+	}}}
+}

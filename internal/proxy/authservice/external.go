@@ -45,6 +45,9 @@ func (e external) ask(ctx context.Context, r *request) (answer, error) {
 		return answer{}, err
 	}
 	req.Header = e.headers(r)
+	if req.Method == "QUERY" { // Envoy rejects this method without a type, even if there is no body
+		req.Header.Set("content-type", r.value("content-type"))
+	}
 	resp, err := e.client.Do(req)
 	if err != nil {
 		return answer{}, err
