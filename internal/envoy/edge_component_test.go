@@ -118,7 +118,7 @@ func TestAmbiguousRequestsAreRejected(t *testing.T) {
 		"a control character in the path":      "GET /a\x01b HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"a space in the path":                  "GET /a b HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
 		"an invalid method":                    "G(T / HTTP/1.1\r\nHost: a.example\r\n\r\n" + smuggled,
-		"too many headers":                     "GET / HTTP/1.1\r\nHost: a.example\r\n" + strings.Repeat("X-A: a\r\n", 200) + "\r\n" + smuggled,
+		"too many headers":                     "GET / HTTP/1.1\r\nHost: a.example\r\n" + strings.Repeat("X-A: a\r\n", 510) + "\r\n" + smuggled,
 		"headers that are too large":           "GET / HTTP/1.1\r\nHost: a.example\r\nX-A: " + strings.Repeat("a", 70<<10) + "\r\n\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestPlainListenersSupportAllHTTPVersions(t *testing.T) {
 	for raw, want := range map[string]int{
 		"GET / HTTP/1.0\r\nHost: a.example\r\n\r\n": 200,
 		"GET / HTTP/1.0\r\n\r\n":                    200,
-		"GET / HTTP/1.1\r\nHost: a.example\r\n" + strings.Repeat("X-A: a\r\n", 200) + "\r\n":                         431,
+		"GET / HTTP/1.1\r\nHost: a.example\r\n" + strings.Repeat("X-A: a\r\n", 510) + "\r\n":                         431,
 		"GET / HTTP/1.1\r\nHost: a.example\r\nX-A: " + strings.Repeat("a", 70<<10) + "\r\n\r\n":                      431,
 		"GET / HTTP/1.1\r\nHost: a.example\r\nConnection: close\r\nX-A: " + strings.Repeat("a", 40<<10) + "\r\n\r\n": 200,
 	} {

@@ -74,7 +74,7 @@ typed_extension_protocol_options:
     '@type': type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
     common_http_protocol_options:
       idle_timeout: 0s
-      max_headers_count: 100
+      max_headers_count: 500
     explicit_http_config:
       http2_protocol_options: {}
     retry_policy:

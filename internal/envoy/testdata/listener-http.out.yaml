@@ -250,7 +250,7 @@ filter_chains:
             transport_api_version: V3
       common_http_protocol_options:
         headers_with_underscores_action: DROP_HEADER
-        max_headers_count: 100
+        max_headers_count: 500
       early_header_mutation_extensions:
       - name: envoy.http.early_header_mutation.header_mutation
         typed_config:

@@ -64,10 +64,14 @@ func (l HeaderLimit) FieldKiB() *wrapperspb.UInt32Value {
 	return min(l, envoyMax).KiB()
 }
 
-// Count returns the maximum number of headers. It keeps the ratio of Envoy's defaults, 100 headers in
+// minHeaderCount leaves room for the 180 cookies that browsers keep for a site. Each is a header in HTTP/2 and HTTP/3.
+// It is well below the limit of the mesh, because a Gateway adds headers.
+const minHeaderCount = 500
+
+// Count returns the maximum number of headers. Above 300 KiB it keeps the ratio of Envoy's defaults, 100 headers in
 // 60 KiB, so that one setting raises both limits.
 func (l HeaderLimit) Count() *wrapperspb.UInt32Value {
-	return wrapperspb.UInt32(max(100, uint32(l)*100/60))
+	return wrapperspb.UInt32(max(minHeaderCount, uint32(l)*100/60))
 }
 
 // NonZero wraps n, or returns nil if n is 0.

@@ -54,7 +54,8 @@ func responseHeaders(protocol string) scenario {
 		for query, want := range map[string]map[int]bool{
 			"kib=70":    {port: true, otherPort: true},
 			"kib=100":   {port: true, otherPort: false},
-			"count=150": {port: true, otherPort: false},
+			"count=480": {port: true, otherPort: true},
+			"count=510": {port: false, otherPort: false},
 			"kib=210":   {port: false, otherPort: false},
 		} {
 			for at, allowed := range want {

@@ -5,6 +5,7 @@ package ingress_test
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"aether.io/aether/test/framework/echo"
@@ -40,6 +41,7 @@ func TestWire(t *testing.T) {
 	r.apply(t, manifests...)
 	w := wireRig{r, map[string]int{"Envoy": r.offset + 80, "nginx": startNginx(t, hosts, r.ports)}}
 	t.Run("any method passes, but no restriction", w.methods)
+	t.Run("many headers and cookies pass", w.manyHeaders)
 }
 
 // describeCheck refuses the method DESTROY. It reports the method and the number of cookies of other requests.
@@ -84,5 +86,20 @@ func (w wireRig) methods(t *testing.T) {
 		got := w.expect(t, request{method: "LIST", url: "http://" + host + "/"}, "a /")
 		expectHeaders(t, got.seen.Headers, values{"x-checked": "LIST 0"})
 		w.expect(t, request{method: "DESTROY", url: "http://" + host + "/"}, "401")
+	}
+}
+
+func (w wireRig) manyHeaders(t *testing.T) {
+	headers := values{"cookie": strings.Repeat("a=1; ", 179) + "z=1"}
+	for i := range 300 {
+		headers[fmt.Sprint("x-meta-", i)] = "1"
+	}
+	for _, port := range w.proxies {
+		got := must.Get(send(t, port, request{url: "http://open.test/", headers: headers}))(t)
+		expectHeaders(t, got.seen.Headers, headers)
+	}
+	for _, host := range checkedHosts {
+		got := w.expect(t, request{url: "http://" + host + "/", headers: headers}, "a /")
+		expectHeaders(t, got.seen.Headers, values{"x-checked": "GET 180", "x-meta-299": "1"})
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -71,7 +72,7 @@ func (c quicClient) get(host string, headers ...string) string {
 		return err.Error()
 	}
 	for i := 0; i < len(headers); i += 2 {
-		req.Header.Set(headers[i], headers[i+1])
+		req.Header.Add(headers[i], headers[i+1])
 	}
 	resp, err := c.http.RoundTrip(req)
 	if err != nil {
@@ -131,6 +132,7 @@ func TestHTTP3SharesRoutesAndCertificates(t *testing.T) {
 		"a P-384 certificate":      {dial("p384.b.example").get("p384.b.example"), "b"},
 		"an unknown server name":   {dial("c.example").get("a.example"), refused},
 		"headers within the limit": {first.get("a.example", "x-large", strings.Repeat("x", 4<<10)), "a"},
+		"all cookies of a browser": {first.get("a.example", slices.Repeat([]string{"cookie", "a=1"}, 180)...), "a"},
 		"headers beyond the limit": {dial("a.example").get("a.example", "x-large", strings.Repeat("x", 9<<10)), refused},
 	} {
 		if c.got != c.want {

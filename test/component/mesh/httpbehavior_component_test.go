@@ -35,11 +35,11 @@ func post(size int) string {
 }
 
 // asks returns an exchange in which the server reports the request line that it received.
-func asks(line string) func(*exchange) {
+func asks(line string, headers ...string) func(*exchange) {
 	return func(x *exchange) {
 		x.serve(func(_ int, r *http.Request) string { return ok(r.Method + " " + r.RequestURI) })
 		client := x.dial(0)
-		client.send(line + " HTTP/1.1\r\nHost: app\r\n\r\n")
+		client.send(line + " HTTP/1.1\r\nHost: app\r\n" + strings.Join(headers, "") + "\r\n")
 		client.readResponse()
 	}
 }
@@ -190,6 +190,7 @@ func messageBehaviors() []behavior {
 	const status, chunks = "HTTP/1.1 200 OK\r\n", "Transfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\n\r\n"
 	return []behavior{
 		{name: "a custom method", direct: `"LIST /v1/secret"`, run: asks("LIST /v1/secret")},
+		{name: "more headers than a Gateway sends", direct: `"GET /"`, run: asks("GET /", strings.Repeat("Cookie: a=1\r\n", 600))},
 		{name: "an unnormalized path", direct: `"GET //a/../%2f;b"`, run: asks("GET //a/../%2f;b")},
 		{name: "a long URL", direct: "client reads 60005 bytes", run: asks("GET /" + strings.Repeat("x", 60000))},
 		{name: "unescaped UTF-8", direct: "Zoë", parsed: "status 400", run: asks("GET /?name=Zoë")},

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -56,13 +57,34 @@ func TestRequestHeaderLimitCanBeRaised(t *testing.T) {
 	}
 	expect(true, 1, 58<<10)
 	expect(false, 1, 62<<10)
-	expect(false, 110, 1)
-	g.configure(t, "maxHeadersKiB: 300")
+	expect(true, 480, 1)
+	expect(false, 510, 1)
+	g.configure(t, "maxHeadersKiB: 360")
 	wait.Until(t, "the new limit", func() bool { return served(false, 1, 62<<10) }, wait.Dump(g.in.Dump))
 	expect(true, 1, 250<<10)
-	expect(true, 450, 600)
-	expect(false, 2, 155<<10)
-	expect(false, 510, 1)
+	expect(true, 550, 600)
+	expect(false, 2, 185<<10)
+	expect(false, 610, 1)
+}
+
+func TestAllCookiesOfABrowserPassInBothDirections(t *testing.T) {
+	const cookies = 180
+	g := shared(t, "Single").newGateway(t, "", serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
+		for _, c := range r.Cookies() {
+			http.SetCookie(w, c)
+		}
+	}))
+	for _, h2 := range []bool{false, true} {
+		req := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+g.address(), http.NoBody))(t)
+		for i := range cookies {
+			req.Header.Add("Cookie", fmt.Sprintf("c%d=1", i))
+		}
+		resp := must.Get(plainClient(t, h2).Do(req))(t)
+		must.NoError(t, resp.Body.Close())
+		if got := len(resp.Cookies()); got != cookies {
+			t.Errorf("HTTP/2 %t: got %s with %d cookies, want %d", h2, resp.Status, got, cookies)
+		}
+	}
 }
 
 // A warning that a match is unreachable must be true, and must not be missing.

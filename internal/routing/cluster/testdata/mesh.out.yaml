@@ -73,7 +73,7 @@ typedExtensionProtocolOptions:
     '@type': type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
     commonHttpProtocolOptions:
       idleTimeout: 1s
-      maxHeadersCount: 133
+      maxHeadersCount: 500
       maxResponseHeadersKb: 80
     explicitHttpConfig:
       httpProtocolOptions:
@@ -202,7 +202,7 @@ typedExtensionProtocolOptions:
     '@type': type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
     commonHttpProtocolOptions:
       idleTimeout: 1s
-      maxHeadersCount: 133
+      maxHeadersCount: 500
       maxResponseHeadersKb: 80
     explicitHttpConfig:
       httpProtocolOptions:
