@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -19,14 +20,33 @@ import (
 	"aether.io/aether/test/framework/wait"
 )
 
+const nginxProgram, nginxModule = "/usr/sbin/nginx", "/usr/lib/nginx/modules/ngx_http_headers_more_filter_module.so"
+
+// unpacked holds Debian's nginx. The first test that needs it downloads it, and TestMain removes it.
+var unpacked struct {
+	sync.Mutex
+	dir   string
+	files map[string]string
+}
+
+// nginxFiles returns the local paths of nginxProgram and nginxModule.
+func nginxFiles(t *testing.T) map[string]string {
+	t.Helper()
+	unpacked.Lock()
+	defer unpacked.Unlock()
+	if unpacked.files == nil {
+		packages := image.Debian{Packages: []string{"nginx", "libnginx-mod-http-headers-more-filter"}, Programs: []string{nginxProgram}, Dirs: []string{nginxModule}}
+		unpacked.files = must.Get(packages.Unpack(t.Context(), unpacked.dir))(t).Files
+	}
+	return unpacked.files
+}
+
 // startNginx runs Debian's nginx with a server for each list of Ingresses, and returns its port.
 func startNginx(t *testing.T, hosts [][]ingress, backends map[string]int) int {
 	t.Helper()
-	const program, module = "/usr/sbin/nginx", "/usr/lib/nginx/modules/ngx_http_headers_more_filter_module.so"
-	packages := image.Debian{Packages: []string{"nginx", "libnginx-mod-http-headers-more-filter"}, Programs: []string{program}, Dirs: []string{module}}
-	files, dir, port := must.Get(packages.Unpack(t.Context(), t.TempDir()))(t).Files, t.TempDir(), freeport.One(t)
+	files, dir, port := nginxFiles(t), t.TempDir(), freeport.One(t)
 
-	config := fmt.Sprintf("load_module %s; daemon off; master_process off; pid nginx.pid; error_log error.log crit; events {}\n", files[module])
+	config := fmt.Sprintf("load_module %s; daemon off; master_process off; pid nginx.pid; error_log error.log crit; events {}\n", files[nginxModule])
 	config += "http { access_log off; port_in_redirect off; default_type text/html; root empty; server_names_hash_max_size 8192;\n"
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		config += fmt.Sprintf("%[1]s_temp_path %[1]s;\n", kind)
@@ -38,10 +58,10 @@ func startNginx(t *testing.T, hosts [][]ingress, backends map[string]int) int {
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(config+"}\n"), 0o600))
 
 	args := []string{"-p", dir, "-c", "nginx.conf", "-e", "stderr"}
-	if out, err := exec.CommandContext(t.Context(), files[program], append(args, "-t")...).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), files[nginxProgram], append(args, "-t")...).CombinedOutput(); err != nil {
 		t.Fatalf("nginx -t: %v\n%s", err, out)
 	}
-	cmd := exec.CommandContext(t.Context(), files[program], args...)
+	cmd := exec.CommandContext(t.Context(), files[nginxProgram], args...)
 	cmd.Stderr, cmd.SysProcAttr = t.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() })

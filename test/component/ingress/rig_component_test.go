@@ -44,7 +44,13 @@ const (
 	prefix      = "nginx.ingress.kubernetes.io/"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	unpacked.dir = must.OrPanic(os.MkdirTemp("", "aether-nginx-"))
+	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
+		_ = os.RemoveAll(unpacked.dir)
+		os.Exit(code)
+	}))
+}
 
 // rig is a routing graph connected to an Envoy. Its Gateway has the ports 80 and 443, and two classes: nginx with
 // that dialect, and standard.
