@@ -57,12 +57,12 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	}, err
 }
 
-// OriginalRequestID holds the client's X-Request-ID, which Envoy replaces, if SaveOriginals is set.
+// OriginalRequestID holds the client's X-Request-ID, which Envoy replaces, if IngressNginx is set.
 const OriginalRequestID = "x-original-request-id"
 
 // saveOriginals copies the client's values of headers that the proxy replaces.
 func (s Settings) saveOriginals() (list []*mutationv3.HeaderMutation) {
-	if !s.SaveOriginals {
+	if !s.IngressNginx {
 		return nil
 	}
 	for _, name := range []string{"forwarded-for", "forwarded-host", "request-id"} {

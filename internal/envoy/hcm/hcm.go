@@ -99,6 +99,8 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 	if err != nil {
 		return nil, err
 	}
+	var p wire.Packer
+	http1 := c.http1Options(&p)
 	return &hcmv3.HttpConnectionManager{
 		CodecType:                     hcmv3.HttpConnectionManager_AUTO,
 		StatPrefix:                    statPrefix(c.Table),
@@ -121,11 +123,11 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		RequestHeadersTimeout:     durationpb.New(requestHeadersTimeout),
 		MaxRequestHeadersKb:       c.MaxHeaders.KiB(),
 		CommonHttpProtocolOptions: c.commonOptions(),
-		HttpProtocolOptions:       c.http1Options(),
+		HttpProtocolOptions:       http1,
 		Http2ProtocolOptions:      c.http2Options(),
 		UpgradeConfigs:            c.upgradeConfigs(),
 		LocalReplyConfig:          gatewayReplies(),
-	}, nil
+	}, p.Err()
 }
 
 // noInternalAddresses makes Envoy treat all clients as external, so that it never marks a request as

@@ -10,7 +10,6 @@ import (
 	routerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/router/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	earlyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
-	casev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/header_formatters/preserve_case/v3"
 	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -111,11 +110,7 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 // MeshHTTP1 returns the HTTP/1 options of both ends of a hop. They preserve trailers, the case of header
 // names and the reason phrase. Envoy removes the Content-Length of a chunked message.
 func MeshHTTP1(p *wire.Packer) *corev3.Http1ProtocolOptions {
-	return &corev3.Http1ProtocolOptions{EnableTrailers: true, AllowChunkedLength: true, HeaderKeyFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat{
-		HeaderFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat_StatefulFormatter{
-			StatefulFormatter: p.Extension("preserve_case", &casev3.PreserveCaseFormatterConfig{ForwardReasonPhrase: true}),
-		},
-	}}
+	return &corev3.Http1ProtocolOptions{EnableTrailers: true, AllowChunkedLength: true, HeaderKeyFormat: preserveCase(p)}
 }
 
 // MeshHTTP2 returns the HTTP/2 options of both ends of a hop. The connection window is the largest

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	casev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/header_formatters/preserve_case/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -24,8 +25,9 @@ type Settings struct {
 	Proxies            TrustedProxies
 	CertificateHeaders []CertificateHeader
 	Logged             LoggedHeaders
-	// SaveOriginals copies X-Forwarded-For, X-Forwarded-Host and X-Request-ID to X-Original-*, as received.
-	SaveOriginals bool
+	// IngressNginx prepares the listener for Ingresses of that dialect. It saves the client's forwarding headers
+	// as X-Original-*, and keeps the case of request header names.
+	IngressNginx bool
 }
 
 // Validate returns an error if the settings are unsafe, or if Envoy would reject them.
@@ -76,11 +78,23 @@ func (s Settings) commonOptions() *corev3.HttpProtocolOptions {
 	return m
 }
 
-func (s Settings) http1Options() *corev3.Http1ProtocolOptions {
-	return &corev3.Http1ProtocolOptions{
+func (s Settings) http1Options(p *wire.Packer) *corev3.Http1ProtocolOptions {
+	m := &corev3.Http1ProtocolOptions{
 		AcceptHttp_10: true, DefaultHostForHttp_10: noHost, EnableTrailers: true, IgnoreHttp_11Upgrade: s.otherUpgrades(),
 		AllowCustomMethods: true, // guard rejects the ambiguous ones
 	}
+	if s.IngressNginx {
+		m.HeaderKeyFormat = preserveCase(p)
+	}
+	return m
+}
+
+// preserveCase makes Envoy forward the header names and the reason phrase of the messages that a codec receives as
+// they were spelled.
+func preserveCase(p *wire.Packer) *corev3.Http1ProtocolOptions_HeaderKeyFormat {
+	return &corev3.Http1ProtocolOptions_HeaderKeyFormat{HeaderFormat: &corev3.Http1ProtocolOptions_HeaderKeyFormat_StatefulFormatter{
+		StatefulFormatter: p.Extension("preserve_case", &casev3.PreserveCaseFormatterConfig{ForwardReasonPhrase: true}),
+	}}
 }
 
 func (s Settings) http2Options() *corev3.Http2ProtocolOptions {

@@ -122,8 +122,8 @@ func (in *Ingresses) Excludes(c *incremental.Node, gateway key.Name, host string
 	return in.server.Get(c, hostKey{gateway, host}) != nil
 }
 
-// NeedsOriginals reports whether the listeners of a Gateway must save the client's forwarding headers.
-func (in *Ingresses) NeedsOriginals(c *incremental.Node, gateway key.Name) bool {
+// HasNginxClass reports whether a Gateway serves an IngressClass with the dialect IngressNginx.
+func (in *Ingresses) HasNginxClass(c *incremental.Node, gateway key.Name) bool {
 	return in.dialects.Len(c, gateway) > 0
 }
 

@@ -61,7 +61,7 @@ func (h hostChain) isOwn() bool { return len(h.Group.SNI) > 0 || h.Proxy != forw
 
 // addHostChains adds the hosts of Ingresses to a listener's chain, and returns those that pass TLS through.
 func (tr *translator) addHostChains(c *incremental.Node, t key.Table, m *envoy.Chain) (streams []envoy.StreamChain) {
-	m.HTTP.SaveOriginals = tr.ingresses.NeedsOriginals(c, t.Gateway)
+	m.HTTP.IngressNginx = tr.ingresses.HasNginxClass(c, t.Gateway)
 	if !t.Secure() {
 		return nil
 	}

@@ -27,10 +27,12 @@ func TestWire(t *testing.T) {
 	r.apply(t, r.service(t, echo.Config{Name: "check", Handler: http.HandlerFunc(describeCheck)}),
 		checkedRoute("native", ""), checkedRoute("service", "allowPreflights: true"),
 		annotated("checked", values{"auth-url": "http://check.default.svc.cluster.local/", "auth-response-headers": "X-Checked"}))
+	r.apply(t, r.rawService(t))
 	var hosts [][]ingress
 	var manifests []string
 	for name, c := range map[string]struct{ service, snippet string }{
 		"open":      {"a", ""},
+		"raw":       {"raw", ""},
 		"read-only": {"a", "limit_except GET { deny all; }"},
 		"no-delete": {"a", "if ($request_method = DELETE) { return 405; }"},
 	} {
@@ -42,6 +44,7 @@ func TestWire(t *testing.T) {
 	w := wireRig{r, map[string]int{"Envoy": r.offset + 80, "nginx": startNginx(t, hosts, r.ports)}}
 	t.Run("any method passes, but no restriction", w.methods)
 	t.Run("many headers and cookies pass", w.manyHeaders)
+	t.Run("header names keep their case", w.headerCase)
 }
 
 // describeCheck refuses the method DESTROY. It reports the method and the number of cookies of other requests.
@@ -101,5 +104,15 @@ func (w wireRig) manyHeaders(t *testing.T) {
 	for _, host := range checkedHosts {
 		got := w.expect(t, request{url: "http://" + host + "/", headers: headers}, "a /")
 		expectHeaders(t, got.seen.Headers, values{"x-checked": "GET 180", "x-meta-299": "1"})
+	}
+}
+
+func (w wireRig) headerCase(t *testing.T) {
+	const lines = "SOAPAction: a\r\nx-API-key: b\r\n"
+	for proxy, port := range w.proxies {
+		got := sendRaw(t, port, "GET / HTTP/1.1\r\nHost: raw.test\r\n"+lines+"\r\n")
+		if !strings.Contains(got.body, lines) {
+			t.Errorf("%s: the backend saw\n%s", proxy, got.body)
+		}
 	}
 }
