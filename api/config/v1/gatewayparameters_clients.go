@@ -66,7 +66,7 @@ type ClientPolicy struct {
 	// +optional
 	HeadersWithUnderscores *UnderscoreAction `json:"headersWithUnderscores,omitempty"`
 
-	// Maximum total size of the headers of a request or a response, in KiB. Above 60, the limit of 100
+	// Maximum total size of the headers of a request or a response, in KiB. Above 300, the limit of 500
 	// headers grows in proportion. Responses may always have 80 KiB. Default 60.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
