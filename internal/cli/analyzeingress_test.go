@@ -19,7 +19,7 @@ func clusterWithoutAether(t *testing.T) string {
 	const ingress = `{"metadata":{"namespace":"default","name":%[1]q,"annotations":{%s}},"spec":{"ingressClassName":"nginx","rules":[{"host":"%[1]s.example.com",
 		"http":{"paths":[{"path":"/","pathType":"Prefix","backend":{"service":{"name":"shop","port":{"name":"http"}}}}]}}]}}`
 	lists := map[string]string{
-		"ingresses":      fmt.Sprintf(ingress, "shop", "") + "," + fmt.Sprintf(ingress, "blog", `"nginx.ingress.kubernetes.io/limit-connections":"5"`),
+		"ingresses":      fmt.Sprintf(ingress, "shop", "") + "," + fmt.Sprintf(ingress, "blog", `"nginx.ingress.kubernetes.io/limit-rate":"5"`),
 		"ingressclasses": `{"metadata":{"name":"nginx"},"spec":{"controller":"k8s.io/ingress-nginx"}}`,
 		"services":       `{"metadata":{"namespace":"default","name":"shop"},"spec":{"ports":[{"name":"http","port":8080}]}}`,
 		"endpointslices": `{"metadata":{"namespace":"default","name":"shop-1","labels":{"kubernetes.io/service-name":"shop"}},
@@ -39,7 +39,7 @@ func clusterWithoutAether(t *testing.T) string {
 
 func TestAnalyzeIngressesOnAClusterWithoutAether(t *testing.T) {
 	out, status, err := execute(t, "", "analyze", "-A", "--kubeconfig", clusterWithoutAether(t))
-	const want = `Ingress/default/blog: different: limit-connections
+	const want = `Ingress/default/blog: different: limit-rate
 Ingress/default/shop: identical
 Ingresses: 1 identical, 1 different, 0 unsupported
 5 documents analyzed: 0 errors, 1 warning, 1 info

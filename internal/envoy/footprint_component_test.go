@@ -57,8 +57,11 @@ func TestFootprintMatchesEnvoyMemory(t *testing.T) {
 	}
 	limit := must.Get(traffic.Content{MaxRequestBytes: 1 << 20}.Chains())(t)[0]
 	limit.Name = limit.Digest()
+	buffer := must.Get(traffic.Buffer{MaxBytes: 1 << 20, BodyLimit: 1 << 20, UnknownLength: true}.Chain())(t)
+	buffer.Name, buffer.Footprint = buffer.Digest(), 0
 	for name, change := range map[string]func(*envoy.Route){
 		"a body limit of its own":    func(x *envoy.Route) { x.Chains = append(x.Chains, limit.Small()) },
+		"a limit and a buffer":       func(x *envoy.Route) { x.Chains = append(x.Chains, limit.Small(), buffer.Small()) },
 		"a prefix":                   func(*envoy.Route) {},
 		"a short regular expression": regex("/shop/[0-9]+"),
 		"a long literal":             regex("/" + strings.Repeat("a", 900)),

@@ -45,6 +45,14 @@ type BackendPolicy struct {
 	// +kubebuilder:validation:Maximum=16384
 	RetryBufferKiB *int32 `json:"retryBufferKiB,omitempty"`
 
+	// Size of the largest request body that is collected before the backend is called, in KiB. It applies to the
+	// dialect IngressNginx, and to requestBuffering in a TrafficPolicy. Each such upload holds up to this much proxy
+	// memory. Default 1024.
+	// +optional
+	// +kubebuilder:validation:Minimum=32
+	// +kubebuilder:validation:Maximum=131072
+	RequestBufferKiB *int32 `json:"requestBufferKiB,omitempty"`
+
 	// Temporary ejection of endpoints whose connections fail or whose requests time out.
 	// +optional
 	OutlierDetection *OutlierDetection `json:"outlierDetection,omitempty"`
@@ -90,6 +98,7 @@ func effectiveBackends(c, g *BackendPolicy) *BackendPolicy {
 		TCPKeepalive:               effectiveKeepalive(orZero(c.TCPKeepalive), orZero(g.TCPKeepalive)),
 		ReceiveBufferKiB:           pick(320, g.ReceiveBufferKiB, c.ReceiveBufferKiB),
 		RetryBufferKiB:             pick(1024, g.RetryBufferKiB, c.RetryBufferKiB),
+		RequestBufferKiB:           pick(1024, g.RequestBufferKiB, c.RequestBufferKiB),
 		OutlierDetection:           &OutlierDetection{Enabled: pick(true, orZero(g.OutlierDetection).Enabled, orZero(c.OutlierDetection).Enabled)},
 		HTTP2:                      effectiveWindows(orZero(c.HTTP2), orZero(g.HTTP2), 128),
 	}

@@ -43,6 +43,7 @@ backends:
   connectTimeoutMilliseconds: 1500
   tcpKeepalive: {idleSeconds: 60, intervalSeconds: 10, probes: 3}
   receiveBufferKiB: 320
+  requestBufferKiB: 1024
   retryBufferKiB: 1024
   allowExternalNames: false
   allowUnverifiedTLS: false

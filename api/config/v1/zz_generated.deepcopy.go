@@ -420,6 +420,11 @@ func (in *BackendPolicy) DeepCopyInto(out *BackendPolicy) {
 		*out = new(int32)
 		**out = **in
 	}
+	if in.RequestBufferKiB != nil {
+		in, out := &in.RequestBufferKiB, &out.RequestBufferKiB
+		*out = new(int32)
+		**out = **in
+	}
 	if in.OutlierDetection != nil {
 		in, out := &in.OutlierDetection, &out.OutlierDetection
 		*out = new(OutlierDetection)

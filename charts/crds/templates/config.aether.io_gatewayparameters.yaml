@@ -161,6 +161,15 @@ spec:
                     x-kubernetes-validations:
                     - message: must be 0, or at least 128
                       rule: self == 0 || self >= 128
+                  requestBufferKiB:
+                    description: |-
+                      Size of the largest request body that is collected before the backend is called, in KiB. It applies to the
+                      dialect IngressNginx, and to requestBuffering in a TrafficPolicy. Each such upload holds up to this much proxy
+                      memory. Default 1024.
+                    format: int32
+                    maximum: 131072
+                    minimum: 32
+                    type: integer
                   retryBufferKiB:
                     description: |-
                       Size of the largest request body that can be retried, in KiB. Each upload in progress holds up to

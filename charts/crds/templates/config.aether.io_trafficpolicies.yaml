@@ -415,6 +415,13 @@ spec:
                 x-kubernetes-validations:
                 - message: hash must be set if and only if type is ConsistentHash
                   rule: has(self.hash) == (self.type == 'ConsistentHash')
+              maxActiveRequestsPerClient:
+                description: |-
+                  Number of requests, including WebSockets, that one client address may have in progress on all targets together.
+                  A further request gets 429. Each proxy counts separately. Default unlimited.
+                format: int32
+                minimum: 1
+                type: integer
               maxRequestBodyKiB:
                 description: Size of the largest request body, in KiB. A larger request
                   gets 413. Default unlimited.
@@ -534,6 +541,16 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
+              requestBuffering:
+                description: |-
+                  Request bodies that the proxy collects before it calls the backend. KnownLength buffers those whose
+                  Content-Length is within the Gateway's backends.requestBufferKiB. Full also buffers those without a length, and
+                  answers 413 if one exceeds that size. Upgrades and gRPC calls are never buffered. Default Disabled.
+                enum:
+                - Disabled
+                - KnownLength
+                - Full
+                type: string
               retry:
                 description: Retries for rules without a retry field.
                 properties:

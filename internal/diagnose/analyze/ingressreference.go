@@ -140,6 +140,7 @@ func (w *ingressWalk) env() expansion.Env {
 			}
 			return ""
 		},
+		RequestBuffer:      func() uint64 { return 0 },
 		ResponseHeadersKiB: func() uint32 { return 0 },
 	}
 }

@@ -281,7 +281,7 @@ func (m *migration) general() (s Section) {
 		"X-Forwarded-For and X-Request-ID follow the Gateway's settings",
 		"paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access",
 		"the redirect to HTTPS keeps a trailing slash",
-		"a rate limit answers 429 instead of 503, and counts separately for each HTTPRoute",
+		"limits answer 429 instead of 503, and a rate limit counts separately for each HTTPRoute",
 		"a missing Service or an unusable AuthPolicy answers 500 instead of 503",
 		"a wildcard host matches any number of labels, and not just one",
 		"a canary or a backend keeps its requests while it has no endpoints",

@@ -24,7 +24,7 @@ func (r Route) Footprint() int64 {
 }
 
 func (r Route) encodedFootprint() int64 {
-	r.Chains = stage.InStages(r.Chains) // a higher estimate would reject routes that fit the quota of 0.3.0
+	r.Chains = stage.Charged(r.Chains)
 	list, err := r.Encode(Host{Name: wildcard})
 	if err != nil { // a route that cannot be encoded is never sent to Envoy
 		return 0

@@ -10,7 +10,6 @@ import (
 	chainv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/filter_chain/v3"
 	statev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/set_filter_state/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
-	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"aether.io/aether/internal/envoy/wire"
@@ -43,7 +42,7 @@ func Filter() (*chainv3.FilterChainConfig, error) {
 // route's scope must have them in its [Set].
 func Select(chains []Chain, host string) (map[string]*anypb.Any, error) {
 	if isLone(chains) {
-		return selectLone(chains[0])
+		return selectLone(chains)
 	}
 	names := &statev3.Config{}
 	for _, c := range chains {
@@ -107,36 +106,16 @@ func (s *Set) Encode() (map[string]*anypb.Any, error) {
 		}
 		actions := make(map[string]*matchv3.Matcher_OnMatch, len(s.instances[at]))
 		for name, c := range s.instances[at] {
-			actions[name] = c.onMatch(&packer)
+			actions[name] = c.orElse(&packer, nil)
 		}
 		byName := &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherTree_{MatcherTree: &matchv3.Matcher_MatcherTree{
 			Input:    packer.MatcherExtension("chain", &inputv3.FilterStateInput{Key: at.key()}),
 			TreeType: &matchv3.Matcher_MatcherTree_ExactMatchMap{ExactMatchMap: &matchv3.Matcher_MatcherTree_MatchMap{Map: actions}},
 		}}}
 		if at == Content || at == Buffer {
-			byName = unlessUpgrade(&packer, &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: byName}})
+			byName = unlessUpgrade(&packer, consult(byName))
 		}
 		config[at.filter()] = packer.Pack(&compositev3.CompositePerRoute{Matcher: byName})
 	}
 	return config, packer.Err()
-}
-
-// unlessUpgrade returns a matcher that consults next only for requests that are not upgrades. A filter sees
-// the data of an upgraded connection as one endless body. The connection manager has already removed the
-// Connection header from all other requests.
-func unlessUpgrade(packer *wire.Packer, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
-	upgrade := &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
-		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input: packer.MatcherExtension("upgrade", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: "connection"}),
-			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: &matchv3.StringMatcher{
-				MatchPattern: &matchv3.StringMatcher_Contains{Contains: "upgrade"}, IgnoreCase: true,
-			}},
-		},
-	}}
-	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{
-		Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{
-			Predicate: &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: upgrade}},
-			OnMatch:   next,
-		}},
-	}}}
 }

@@ -73,16 +73,17 @@ func (s Stage) key() string { return "aether.chain." + s.String() }
 type Chain struct {
 	Stage Stage
 	// Name identifies the chain among those of its stage in a route scope. Routes whose chains have the same
-	// name share one instance of the filters. Package routepolicy sets it.
+	// name share one instance of the filters. Package routepolicy puts the policy's name before it.
 	Name string
 	// Stateful gives each route and virtual host its own instance, for filters that count requests.
 	Stateful bool
 	// Footprint estimates the Envoy memory of one instance, in bytes.
 	Footprint int64
 
-	filters []packedFilter
-	pauses  bool // the last filter can pause a request
-	small   bool // see [Chain.Small]
+	filters   []packedFilter
+	condition []byte // an encoded [wire.Predicate], or nil
+	pauses    bool   // the last filter can pause a request
+	small     bool   // see [Chain.Small]
 }
 
 // packedFilter is an encoded filter. Unlike a protobuf message, it can be compared.
@@ -143,6 +144,7 @@ func (c Chain) Digest() string {
 	for _, f := range c.filters {
 		fmt.Fprintf(sum, "%s %d %s", f.typeURL, len(f.config), f.config)
 	}
+	sum.Write(c.condition)
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:18])
 }
 

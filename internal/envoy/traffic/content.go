@@ -1,4 +1,4 @@
-// Package traffic builds the HTTP filters of a TrafficPolicy: rate limits, the request body limit and
+// Package traffic builds the HTTP filters of a TrafficPolicy: limits, request buffering and
 // compression. Package stage places them in the filter chain.
 package traffic
 

@@ -34,13 +34,15 @@ func counter(packer *wire.Packer, limits []RateLimit) *ratelimitv3.RateLimit {
 	return &ratelimitv3.RateLimit{
 		RateLimits: descriptors, Timeout: durationpb.New(counterTimeout), RateLimitedStatus: limits[0].status(),
 		EnableRetryAfterHeader: true, RateLimitedAsResourceExhausted: true, DisableXEnvoyRatelimitedHeader: true,
-		RateLimitService: &servicev3.RateLimitServiceConfig{
-			TransportApiVersion: corev3.ApiVersion_V3,
-			GrpcService: &corev3.GrpcService{TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{
-				EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.AuthCluster},
-			}},
-		},
+		RateLimitService: &servicev3.RateLimitServiceConfig{TransportApiVersion: corev3.ApiVersion_V3, GrpcService: proxyService()},
 	}
+}
+
+// proxyService returns the gRPC server of the local aether-proxy.
+func proxyService() *corev3.GrpcService {
+	return &corev3.GrpcService{TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{
+		EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.AuthCluster},
+	}}
 }
 
 // sameBuckets reports whether two limits would count each request twice in one bucket.

@@ -11,3 +11,10 @@ const (
 	// CallClusterHeader names the cluster to which Envoy forwards a request of the service.
 	CallClusterHeader = "x-envoy-aether-cluster"
 )
+
+// The gRPC metadata with which Envoy asks aether-proxy to count a request in progress.
+const (
+	ActiveLimitKey = "aether-active-limit"
+	// ActiveLimitFormat holds the limit, the status for excess requests, the owner of the limit and the client's address.
+	ActiveLimitFormat = "%d %d %s %s"
+)

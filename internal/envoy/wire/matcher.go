@@ -8,6 +8,7 @@ import (
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	ipv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/input_matchers/ip/v3"
+	inputv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
@@ -43,6 +44,21 @@ func AnyOf(list ...*Predicate) *Predicate {
 	}
 	return &Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_OrMatcher{
 		OrMatcher: &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: list},
+	}}
+}
+
+// Not negates a predicate, which must not be nil.
+func Not(p *Predicate) *Predicate {
+	return &Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: p}}
+}
+
+// HasHeader is true if a request has a header with a matching value. name is that of the matcher's input.
+func (p *Packer) HasHeader(name, header string, value *matchv3.StringMatcher) *Predicate {
+	return &Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
+		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
+			Input:   p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: header}),
+			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: value},
+		},
 	}}
 }
 

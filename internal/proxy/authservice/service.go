@@ -15,6 +15,7 @@ import (
 	"time"
 
 	authv3 "github.com/envoyproxy/go-control-plane/envoy/service/auth/v3"
+	processv3 "github.com/envoyproxy/go-control-plane/envoy/service/ext_proc/v3"
 	rlsv3 "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
@@ -98,7 +99,8 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	defer s.client.Close()
 	server := grpc.NewServer(grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
 	authv3.RegisterAuthorizationServer(server, s)
-	rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New()) // Envoy uses one cluster for both
+	rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New()) // Envoy uses one cluster for all three
+	processv3.RegisterExternalProcessorServer(server, ratelimit.NewActive())
 	defer context.AfterFunc(ctx, server.Stop)()
 	if err := server.Serve(socket); err != nil && !errors.Is(err, grpc.ErrServerStopped) {
 		return fmt.Errorf("auth service: serve %s: %w", s.config.Socket, err)

@@ -20,6 +20,11 @@ func (t *Clusters) ResponseHeadersKiB(c *incremental.Node, gw key.Name) uint32 {
 	return uint32(t.settings.Get(c, gw).HTTP1.ResponseHeaders)
 }
 
+// RequestBuffer returns the size of the largest request body that a Gateway buffers, in bytes.
+func (t *Clusters) RequestBuffer(c *incremental.Node, gw key.Name) uint64 {
+	return t.settings.Get(c, gw).RequestBuffer
+}
+
 // Select returns the cluster through which a Gateway reaches a Service port. The Gateway gets its
 // own cluster only if the shared one would connect differently.
 func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, use backend.Use) (key.Service, condition.Problem) {

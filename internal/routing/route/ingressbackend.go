@@ -43,6 +43,7 @@ func (x *ingressCompiler) env() expansion.Env {
 			}
 			return x.config.Credentials.Bundle(x.node, k).Problem
 		},
+		RequestBuffer:      func() uint64 { return clusters.RequestBuffer(x.node, x.gateway) },
 		ResponseHeadersKiB: func() uint32 { return clusters.ResponseHeadersKiB(x.node, x.gateway) },
 	}
 }

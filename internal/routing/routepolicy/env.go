@@ -36,6 +36,9 @@ func (e Env) Options() Options {
 	return e.inline.Options
 }
 
+// Inline reports whether a route carries the policy itself.
+func (e Env) Inline() bool { return e.inline != nil }
+
 // Gateway returns the Gateway for which the policy is compiled.
 func (e Env) Gateway() key.Name { return e.at.Gateway }
 
@@ -93,6 +96,9 @@ func (e Env) ExternalHost(host string) condition.Problem {
 
 // ExternalNames reports whether the Gateway allows hosts outside the cluster.
 func (e Env) ExternalNames() bool { return e.config.Clusters.ExternalNames(e.node, e.at.Gateway) }
+
+// RequestBuffer returns the size of the largest request body that the Gateway buffers, in bytes.
+func (e Env) RequestBuffer() uint64 { return e.config.Clusters.RequestBuffer(e.node, e.at.Gateway) }
 
 func (e Env) resolve(ref gatewayv1.BackendObjectReference, use backend.Use) (key.Service, condition.Problem) {
 	from := cluster.Referrer{Group: e.group, Key: e.at.Policy}

@@ -199,7 +199,7 @@ func (p *Policies) translate(c *incremental.Node, at usage, o object.Object, inl
 		return compiled{Effect: Effect{Invalid: out.Invalid, Refs: out.Refs}, Referenced: out.Referenced}
 	}
 	for i := range out.Chains {
-		out.Chains[i].Name = at.Policy.Namespace + "/" + at.Policy.Name
+		out.Chains[i].Name = at.Policy.Namespace + "/" + at.Policy.Name + out.Chains[i].Name
 	}
 	return out
 }

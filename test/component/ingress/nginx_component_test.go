@@ -48,6 +48,7 @@ func startNginx(t *testing.T, hosts [][]ingress, backends map[string]int) int {
 
 	config := fmt.Sprintf("load_module %s; daemon off; master_process off; pid nginx.pid; error_log error.log crit; events {}\n", files[nginxModule])
 	config += "http { access_log off; port_in_redirect off; default_type text/html; root empty; server_names_hash_max_size 8192;\n"
+	config += "limit_conn_zone $host$binary_remote_addr zone=clients:1m;\n"
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		config += fmt.Sprintf("%[1]s_temp_path %[1]s;\n", kind)
 	}
@@ -145,6 +146,9 @@ func server(port int, members []ingress, backends map[string]int) string {
 			add(`location "%s" {`, l.text)
 		}
 		own := l.of.annotations
+		add("client_max_body_size %s;", own["proxy-body-size"])
+		add("proxy_request_buffering %s;", own["proxy-request-buffering"])
+		add("limit_conn clients %s;", own["limit-connections"])
 		add("deny %s;", own["denylist-source-range"])
 		add("allow %s; deny all;", own["whitelist-source-range"])
 		b.WriteString("proxy_http_version 1.1; proxy_set_header Host $http_host; proxy_set_header X-Real-IP $remote_addr; proxy_set_header X-Scheme $scheme;\n")

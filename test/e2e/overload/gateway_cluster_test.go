@@ -102,8 +102,8 @@ type gateway struct {
 	tls                *tls.Config
 }
 
-// start limits Envoy to memoryLimit, and tells Aether that the limit is declared.
-func start(t testing.TB, declared int) gateway {
+// start limits Envoy to memoryLimit, and tells Aether that the limit is declared. others holds further manifests.
+func start(t testing.TB, declared int, others ...string) gateway {
 	t.Helper()
 	backend, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must.NoError(t, err)
@@ -112,6 +112,9 @@ func start(t testing.TB, declared int) gateway {
 	pair := keypair.New(t, &x509.Certificate{DNSNames: []string{host}}, ca)
 	port, plainPort, tcpPort, dir := freeport.One(t), freeport.One(t), freeport.One(t), t.TempDir()
 	text := fmt.Appendf(nil, manifests, port, plainPort, tcpPort, pair.CertPEM(), pair.KeyPEM(t), backend.Addr().(*net.TCPAddr).Port)
+	for _, manifest := range others {
+		text = fmt.Appendf(text, "---\n%s\n", manifest)
+	}
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "all.yaml"), text, 0o600))
 
 	group := memgroup.New(t, memoryLimit)

@@ -23,17 +23,28 @@ func TestOverload(t *testing.T) {
 				return g.OOMKilled(t) || g.Peak() >= memoryLimit*99/100 && !instance.Alive(pid)
 			})
 		})
-		t.Run(name+" are shed", func(t *testing.T) {
-			g := start(t, memoryLimit)
-			pid, err := g.PID("envoy")
-			must.NoError(t, err)
-			send(t.Context(), g.address, g.tls)
-			wait.Until(t, "the gateway recovers while the clients hold on", g.serves)
-			if g.OOMKilled(t) || !instance.Alive(pid) {
-				t.Fatalf("Envoy exited; OOM-killed: %t", g.OOMKilled(t))
-			}
-			wait.Until(t, "metrics show the overload", func() bool { return len(g.shed(t)) > 0 })
-			t.Log(g.shed(t))
-		})
+		t.Run(name+" are shed", func(t *testing.T) { expectShedding(t, start(t, memoryLimit), send) })
 	}
+}
+
+func TestBufferedUploadsAreShed(t *testing.T) {
+	const policy = `apiVersion: config.aether.io/v1
+kind: TrafficPolicy
+metadata: {name: shop}
+spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: shop}], requestBuffering: Full}`
+	t.Run("HTTP1", func(t *testing.T) { expectShedding(t, start(t, memoryLimit, policy), slowUploads(false)) })
+	t.Run("HTTP2", func(t *testing.T) { expectShedding(t, start(t, memoryLimit, policy), slowUploads(true)) })
+}
+
+func expectShedding(t *testing.T, g gateway, send load) {
+	t.Helper()
+	pid, err := g.PID("envoy")
+	must.NoError(t, err)
+	send(t.Context(), g.address, g.tls)
+	wait.Until(t, "the gateway recovers while the clients hold on", g.serves)
+	if g.OOMKilled(t) || !instance.Alive(pid) {
+		t.Fatalf("Envoy exited; OOM-killed: %t", g.OOMKilled(t))
+	}
+	wait.Until(t, "metrics show the overload", func() bool { return len(g.shed(t)) > 0 })
+	t.Log(g.shed(t))
 }

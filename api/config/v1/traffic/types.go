@@ -69,10 +69,22 @@ type TrafficPolicySpec struct {
 	// +kubebuilder:validation:MaxItems=4
 	RateLimits []RateLimit `json:"rateLimits,omitempty"`
 
+	// Number of requests, including WebSockets, that one client address may have in progress on all targets together.
+	// A further request gets 429. Each proxy counts separately. Default unlimited.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	MaxActiveRequestsPerClient *int32 `json:"maxActiveRequestsPerClient,omitempty"`
+
 	// Size of the largest request body, in KiB. A larger request gets 413. Default unlimited.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	MaxRequestBodyKiB *int32 `json:"maxRequestBodyKiB,omitempty"`
+
+	// Request bodies that the proxy collects before it calls the backend. KnownLength buffers those whose
+	// Content-Length is within the Gateway's backends.requestBufferKiB. Full also buffers those without a length, and
+	// answers 413 if one exceeds that size. Upgrades and gRPC calls are never buffered. Default Disabled.
+	// +optional
+	RequestBuffering RequestBuffering `json:"requestBuffering,omitempty"`
 
 	// Timeouts for rules that set none.
 	// +optional
@@ -134,6 +146,18 @@ type TrafficPolicySpec struct {
 	// +optional
 	GRPCWeb *GRPCWeb `json:"grpcWeb,omitempty"`
 }
+
+// RequestBuffering selects the request bodies that are buffered.
+//
+// +kubebuilder:validation:Enum=Disabled;KnownLength;Full
+type RequestBuffering string
+
+// The values of RequestBuffering.
+const (
+	BufferingDisabled    RequestBuffering = "Disabled"
+	BufferingKnownLength RequestBuffering = "KnownLength"
+	BufferingFull        RequestBuffering = "Full"
+)
 
 // Compression configures the compression of responses.
 //

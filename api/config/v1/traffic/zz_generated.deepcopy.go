@@ -573,6 +573,11 @@ func (in *TrafficPolicySpec) DeepCopyInto(out *TrafficPolicySpec) {
 			(*in)[i].DeepCopyInto(&(*out)[i])
 		}
 	}
+	if in.MaxActiveRequestsPerClient != nil {
+		in, out := &in.MaxActiveRequestsPerClient, &out.MaxActiveRequestsPerClient
+		*out = new(int32)
+		**out = **in
+	}
 	if in.MaxRequestBodyKiB != nil {
 		in, out := &in.MaxRequestBodyKiB, &out.MaxRequestBodyKiB
 		*out = new(int32)

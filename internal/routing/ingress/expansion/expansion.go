@@ -101,6 +101,8 @@ type Env struct {
 	CAProblem func(key.Name) string
 	// ResponseHeadersKiB returns the Gateway's limit for the headers of a response.
 	ResponseHeadersKiB func() uint32
+	// RequestBuffer returns the size of the largest request body that the Gateway buffers, in bytes.
+	RequestBuffer func() uint64
 }
 
 // Backend is a Service port.

@@ -27,6 +27,7 @@ type block struct {
 	identity    map[string]string // auth_request_set: the header that each variable comes from
 
 	maxBody     *uint64
+	streams     *bool // request bodies are not buffered
 	timeout     time.Duration
 	contentType string
 	internal    bool
@@ -98,6 +99,7 @@ func (b *block) then(o *block) *block {
 		statements: slices.Concat(b.statements, o.statements), added: slices.Concat(b.added, o.added), response: slices.Concat(b.response, o.response),
 		hidden: slices.Concat(b.hidden, o.hidden), proxied: slices.Concat(b.proxied, o.proxied), input: slices.Concat(b.input, o.input),
 		access: slices.Concat(b.access, o.access), except: cmp.Or(b.except, o.except), locations: slices.Concat(b.locations, o.locations),
+		streams: cmp.Or(b.streams, o.streams),
 		maxBody: cmp.Or(b.maxBody, o.maxBody), timeout: cmp.Or(b.timeout, o.timeout), contentType: cmp.Or(b.contentType, o.contentType),
 		internal: b.internal || o.internal, unsupported: b.unsupported || o.unsupported,
 		cookieFlags: slices.Concat(b.cookieFlags, o.cookieFlags), identity: identity,

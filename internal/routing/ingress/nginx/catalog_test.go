@@ -86,10 +86,10 @@ func TestCatalogDecidesTheFindingsOfAnnotations(t *testing.T) {
 	const differs, check = report.ReasonBehaviorDiffers, "auth-url=http://login/ "
 	for annotations, want := range map[string]string{
 		"client-body-buffer-size=1m":                  "",
-		"proxy-request-buffering=off":                 "",
-		"proxy-request-buffering=False":               "",
-		"proxy-request-buffering=":                    "",
-		"proxy-request-buffering=on":                  differs,
+		"proxy-buffering=off":                         "",
+		"proxy-buffering=False":                       "",
+		"proxy-buffering=":                            "",
+		"proxy-buffering=on":                          differs,
 		"proxy-next-upstream-tries=0":                 differs,
 		"connection-proxy-header=keep-alive":          differs,
 		"load-balance=ewma":                           differs,

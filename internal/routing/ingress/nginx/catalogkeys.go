@@ -4,7 +4,7 @@ package nginx
 func appliedKeys() []settingGroup {
 	const test = "TestEachConvertedKeyHasAnEffect"
 	return []settingGroup{
-		group(Converted, `custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash proxy-body-size
+		group(Converted, `custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash proxy-body-size proxy-request-buffering
 			proxy-cookie-domain proxy-cookie-path proxy-next-upstream proxy-read-timeout proxy-redirect-from proxy-redirect-to
 			proxy-send-timeout ssl-redirect whitelist-source-range`,
 			"becomes an entry of defaultAnnotations").testedBy(test),
@@ -57,7 +57,7 @@ func differingKeys() []settingGroup {
 		group(Differs, `gzip-level brotli-level gzip-disable`, "compression has a fixed level, and does not depend on the user agent"),
 		group(Differs, `http-redirect-code=308`, "the redirect to HTTPS has the status 308"),
 		group(Differs, `ignore-invalid-headers=true`, "headers with invalid names are rejected"),
-		group(Differs, `limit-req-status-code=503`, "a rate limit of an Ingress answers 503"),
+		group(Differs, `limit-req-status-code=503 limit-conn-status-code=503`, "a limit of an Ingress answers 503"),
 		group(Differs, `limit-conn-zone-variable=$binary_remote_addr`, "rate limits count for each client address"),
 		group(Differs, `nginx-status-ipv4-whitelist nginx-status-ipv6-whitelist`, "there is no page /nginx_status"),
 		group(Differs, `no-auth-locations=/.well-known/acme-challenge`, "only ACME challenges skip authentication"),
@@ -126,7 +126,6 @@ func otherKeys() []settingGroup {
 		group(Unnoticed, `debug-connections error-log-level error-log-path`, "concerns only the error log of nginx"),
 		group(Unnoticed, `geoip2-autoreload-in-minutes`, "applies only with use-geoip2, which has its own finding"),
 		group(Unnoticed, `global-allowed-response-headers`, "applies only with the annotation custom-headers, which has its own finding"),
-		group(Unnoticed, `limit-conn-status-code`, "applies only with the annotation limit-connections, which has its own finding"),
 		group(Unnoticed, `app-root upstream-hash-by-subset upstream-hash-by-subset-size use-geoip`, "has no effect in ingress-nginx v1.15"),
 	}
 }

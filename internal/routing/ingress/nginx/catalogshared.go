@@ -12,8 +12,6 @@ const (
 // sharedSettings returns the settings that are both an annotation and a key, and that only the catalog knows.
 func sharedSettings() []settingGroup {
 	return []settingGroup{
-		group(Differs, `proxy-request-buffering=off`,
-			"request bodies are streamed, so a chunked body has no Content-Length, and a slow upload occupies the backend"),
 		group(Differs, `proxy-buffering=off`, "responses are streamed, so a slow client occupies the backend"),
 		group(Differs, `proxy-http-version=1.1`, "backends get HTTP/1.1"),
 		group(Differs, `proxy-next-upstream-tries proxy-next-upstream-timeout=0`, "a request gets up to six attempts; set retry in a TrafficPolicy"),

@@ -160,6 +160,7 @@ func (r *configReader) try(name string, annotations map[string]string) *Ingress 
 // annotationDefaults lists the keys that are the default of the annotation with the same name.
 var annotationDefaults = strings.Fields(`
 	allowlist-source-range custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash
+	proxy-request-buffering
 	proxy-cookie-domain proxy-cookie-path proxy-body-size proxy-next-upstream proxy-read-timeout proxy-send-timeout ssl-redirect upstream-hash-by whitelist-source-range`)
 
 func (r *configReader) defaults() {

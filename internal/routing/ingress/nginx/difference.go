@@ -18,10 +18,14 @@ func GeneralDifferences() []Difference {
 
 func requestDifferences() []Difference {
 	return []Difference{
-		{"Chunked request bodies", "buffered, and sent with a length", "streamed without `Content-Length`, so some backends read an empty body", ""},
-		{"Slow uploads", "the backend gets only complete requests", "they occupy the backend, and its early answer can cut off the body", ""},
-		{"Early answers to uploads over HTTP/1.1", "reach the client", "the client can get a connection reset instead", ""},
-		{"Early answers to uploads over HTTP/2", "reach the client", "some clients, such as curl 7.88, report a stream failure instead", ""},
+		{
+			"Denials by the proxy during an upload, and early answers to streamed bodies", "reach the client",
+			"a client that does not read while it sends can get a reset instead", "http.md#responses-during-an-upload",
+		},
+		{
+			"A backend that answers, and closes the connection without reading a body above 64 KiB", "the answer usually arrives",
+			"the client often gets an error instead", "http.md#responses-during-an-upload",
+		},
 		{"Many headers", "limited only by size", "at most 500, and each cookie counts over HTTP/2", "http.md#header-size"},
 		{"Case of response header names", "kept over HTTP/1.1", "lower case", ""},
 		{"`QUERY` without `Content-Type`", "forwarded", "400", ""},

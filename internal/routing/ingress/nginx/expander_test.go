@@ -29,6 +29,7 @@ func expand(path, annotation, value string) (rules []expansion.Rule, findings []
 		Exists: func(key.Name) bool { return true }, Serves: func(expansion.Backend) bool { return true }, HasTLSPolicy: func(expansion.Backend) bool { return false },
 		Port:      func(expansion.Backend) (int32, condition.Problem) { return 80, condition.Problem{} },
 		CAProblem: func(key.Name) string { return "" }, ResponseHeadersKiB: func() uint32 { return 60 },
+		RequestBuffer: func() uint64 { return 1 << 20 },
 	}, Servers{
 		Server:    func(name string) *Server { return map[string]*Server{host: server}[name] },
 		Locations: func(string) Locations { return AllLocations(host, server, []*Ingress{in}) },

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -99,13 +98,7 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	if spare, exists := x.errorBackend(in); exists && in.upstream.fallback != "" && !x.env.Serves(b) && x.env.Serves(spare) {
 		r.Backends[0] = spare
 	}
-	maxBody := in.maxBody
-	if own := s.blocks[0]; own.maxBody != nil {
-		maxBody = *own.maxBody
-	}
-	if maxBody > 0 {
-		r.Traffic.MaxRequestBodyKiB, r.Options.MaxBodyBytes = new(int32(min((maxBody+1023)>>10, math.MaxInt32))), maxBody
-	}
+	x.limitBody(s, &r)
 	if timeout := s.blocks[0].timeout; timeout > 0 {
 		r.Traffic.Timeouts = idleTimeout(timeout)
 	}

@@ -45,6 +45,7 @@ type Ingress struct {
 	upstream     upstream
 	traffic      *trafficv1.TrafficPolicySpec // without body, error pages and rewrites
 	maxBody      uint64
+	streams      bool // request bodies are not buffered
 	errorCodes   []int32
 	canary       *canary
 

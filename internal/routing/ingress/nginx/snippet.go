@@ -146,6 +146,8 @@ func (r snippetReader) directive(b *block, d *crossplane.Directive, in context) 
 		b.internal = true
 	case "default_type":
 		b.contentType = d.Args[0]
+	case "proxy_request_buffering":
+		b.readBuffering(d.Args)
 	case "client_max_body_size":
 		b.maxBody = new(uint64)
 		*b.maxBody, err = parseSize(d.Args[0])

@@ -38,6 +38,7 @@ const (
 func (r *reader) readTraffic() {
 	in := r.in
 	in.upstream, in.edits, in.maxBody = r.upstream(), r.edits(), defaultMaxBody
+	in.streams = r.streamsBodies()
 	if text := r.text("proxy-body-size"); text != "" {
 		var err error
 		if in.maxBody, err = parseSize(text); err != nil {
@@ -57,7 +58,8 @@ func (r *reader) readTraffic() {
 		idle = max(idle, defaultTimeout)
 	}
 	in.traffic = &trafficv1.TrafficPolicySpec{
-		Timeouts: idleTimeout(idle), RateLimits: r.rateLimits(), SessionCookie: r.affinity(), LoadBalancer: r.balancer(), Retry: r.retry(),
+		MaxActiveRequestsPerClient: r.activeLimit(),
+		Timeouts:                   idleTimeout(idle), RateLimits: r.rateLimits(), SessionCookie: r.affinity(), LoadBalancer: r.balancer(), Retry: r.retry(),
 	}
 	if in.upstream.tls && !in.upstream.verified {
 		in.traffic.BackendTLS = &trafficv1.BackendTLS{InsecureSkipVerify: true}
@@ -114,6 +116,22 @@ func (r *reader) rateLimits() (limits []trafficv1.RateLimit) {
 	add("limit-rps", trafficv1.RateLimitSecond)
 	add("limit-rpm", trafficv1.RateLimitMinute)
 	return limits
+}
+
+// activeLimit reads limit-connections. nginx counts the requests in progress, and not idle connections.
+func (r *reader) activeLimit() *int32 {
+	const name = "limit-connections"
+	limit, err := strconv.ParseUint(cmp.Or(r.text(name), "0"), 10, 31)
+	switch {
+	case err != nil:
+		r.differs(name, "%q is not a number, so there is no limit", r.text(name))
+	case limit == 0:
+	case r.text("limit-allowlist") != "" || r.text("limit-whitelist") != "":
+		r.differs(name, "the limit cannot exempt addresses, so it does not apply")
+	default:
+		return new(int32(limit))
+	}
+	return nil
 }
 
 func (r *reader) affinity() *trafficv1.SessionCookie {

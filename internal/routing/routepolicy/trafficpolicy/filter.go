@@ -27,11 +27,46 @@ func defaultMediaTypes() []string {
 	}
 }
 
-func content(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) ([]stage.Chain, condition.Problem) {
-	m := traffic.Content{MaxRequestBytes: uint64(count(spec.MaxRequestBodyKiB, 0)) << 10, Edits: options.Edits}
-	if m.MaxRequestBytes > 0 {
-		m.MaxRequestBytes = cmp.Or(options.MaxBodyBytes, m.MaxRequestBytes)
+// maxBody returns the limit for request bodies in bytes, or 0.
+func maxBody(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) uint64 {
+	if spec.MaxRequestBodyKiB == nil {
+		return 0
 	}
+	return cmp.Or(options.MaxBodyBytes, uint64(count(spec.MaxRequestBodyKiB, 0))<<10)
+}
+
+func buffer(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) ([]stage.Chain, condition.Problem) {
+	b := traffic.Buffer{BodyLimit: maxBody(spec, env.Options())}
+	switch spec.RequestBuffering {
+	case "", trafficv1.BufferingDisabled:
+		return nil, condition.Problem{}
+	case trafficv1.BufferingKnownLength:
+	case trafficv1.BufferingFull:
+		// If a binding policy has replaced the limit of an Ingress, the buffer must not become a lower one.
+		b.UnknownLength = !env.Inline() || b.BodyLimit > 0
+	default:
+		return nil, invalid("requestBuffering", fmt.Errorf("%q is unknown", spec.RequestBuffering))
+	}
+	b.MaxBytes = env.RequestBuffer()
+	chain, err := b.Chain()
+	if env.Inline() {
+		chain = chain.Small()
+		chain.Footprint = 0 // Ingresses that fit the quota of 0.3.0 must still fit
+	}
+	return []stage.Chain{chain}, invalid("requestBuffering", err)
+}
+
+func activeLimit(limit *int32, env routepolicy.Env) ([]stage.Chain, condition.Problem) {
+	if limit == nil {
+		return nil, condition.Problem{}
+	}
+	l := traffic.ActiveLimit{Owner: env.Name(env.Gateway().String()), Requests: count(limit, 0), Status: env.Options().LimitStatus}
+	chain, err := l.Chain()
+	return []stage.Chain{chain}, invalid("maxActiveRequestsPerClient", err)
+}
+
+func content(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) ([]stage.Chain, condition.Problem) {
+	m := traffic.Content{MaxRequestBytes: maxBody(spec, options), Edits: options.Edits}
 	if c := spec.Compression; c != nil {
 		m.MinBytes, m.MediaTypes = count(c.MinBytes, defaultMinBytes), c.ContentTypes
 		if len(m.MediaTypes) == 0 {

@@ -44,7 +44,9 @@ func specOf(o object.Object) *trafficv1.TrafficPolicySpec { return &o.(*trafficv
 // compile repeats the checks of the CRD that Envoy depends on, because a newer CRD may allow other values.
 func compile(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) routepolicy.Effect {
 	limits, badLimit := rateLimits(spec.RateLimits, env.Options().LimitStatus)
+	active, badActive := activeLimit(spec.MaxActiveRequestsPerClient, env)
 	bodies, badBody := content(spec, env.Options())
+	buffered, badBuffer := buffer(spec, env)
 	defaults, badDefault := httprule.NewDefaults(timeouts(spec.Timeouts), retry(spec.Retry))
 	tuned, badTuning := tuning(spec)
 	changes, badAction := action(spec, env)
@@ -52,8 +54,8 @@ func compile(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) routepolicy
 		badDefault.Reason = string(gatewayv1.PolicyReasonInvalid)
 	}
 	e := routepolicy.Effect{
-		Invalid: cmp.Or(badLimit, badBody, badDefault, badTuning, badAction).At("spec"),
-		Chains:  slices.Concat(limits, bodies), Defaults: defaults, Action: changes, Tuned: tuned != envoy.Tuning{},
+		Invalid: cmp.Or(badLimit, badActive, badBody, badBuffer, badDefault, badTuning, badAction).At("spec"),
+		Chains:  slices.Concat(limits, active, bodies, buffered), Defaults: defaults, Action: changes, Tuned: tuned != envoy.Tuning{},
 	}
 	addOuterChains(&e, spec, env)
 	return e

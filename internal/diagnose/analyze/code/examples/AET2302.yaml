@@ -3,7 +3,7 @@ kind: Ingress
 metadata:
   name: shop
   annotations:
-    nginx.ingress.kubernetes.io/limit-connections: "10"
+    nginx.ingress.kubernetes.io/limit-rate: "10"
 spec:
   ingressClassName: nginx
   rules:

@@ -3,7 +3,7 @@ kind: Ingress
 metadata:
   name: shop
   annotations:
-    nginx.ingress.kubernetes.io/proxy-body-sise: 8m
+    nginx.ingress.kubernetes.io/proxy-body-sise: 512k
 spec:
   ingressClassName: nginx
   rules:
@@ -17,7 +17,7 @@ kind: Ingress
 metadata:
   name: shop
   annotations:
-    nginx.ingress.kubernetes.io/proxy-body-size: 8m
+    nginx.ingress.kubernetes.io/proxy-body-size: 512k
 spec:
   ingressClassName: nginx
   rules:

@@ -1,0 +1,49 @@
+package stage
+
+import (
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
+	"google.golang.org/protobuf/proto"
+
+	"aether.io/aether/internal/envoy/wire"
+)
+
+// NewBuffer returns a chain of the stage [Buffer] that runs only for the requests that meet a condition.
+func NewBuffer(condition *wire.Predicate, filter wire.Message) (Chain, error) {
+	c, err := New(Buffer, filter)
+	if err != nil {
+		return c, err
+	}
+	c.condition, err = proto.MarshalOptions{Deterministic: true}.Marshal(condition)
+	c.Footprint += int64(byteFootprint * len(c.condition))
+	return c, err
+}
+
+// orElse runs the chain for the requests that meet its condition. other may be nil.
+func (c Chain) orElse(p *wire.Packer, other *matchv3.Matcher_OnMatch) *matchv3.Matcher_OnMatch {
+	if c.condition == nil {
+		return c.onMatch(p)
+	}
+	condition := &wire.Predicate{}
+	p.Check(proto.Unmarshal(c.condition, condition))
+	m := when(condition, c.onMatch(p))
+	m.OnNoMatch = other
+	return consult(m)
+}
+
+// unlessUpgrade returns a matcher that consults next only for requests that are not upgrades. A filter sees
+// the data of an upgraded connection as one endless body. The connection manager has already removed the
+// Connection header from all other requests.
+func unlessUpgrade(p *wire.Packer, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
+	upgrade := &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: "upgrade"}, IgnoreCase: true}
+	return when(wire.Not(p.HasHeader("upgrade", "connection", upgrade)), next)
+}
+
+func when(condition *wire.Predicate, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
+	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{
+		Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{Predicate: condition, OnMatch: next}},
+	}}}
+}
+
+func consult(m *matchv3.Matcher) *matchv3.Matcher_OnMatch {
+	return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: m}}
+}
