@@ -20,6 +20,8 @@ const (
 // +kubebuilder:validation:XValidation:rule="self.protocol == 'HTTP' || !(has(self.url) || has(self.method) || has(self.allRequestHeaders) || has(self.allowAny2xx) || has(self.signInURL) || has(self.allowPreflights))",message="url, method, allRequestHeaders, allowAny2xx, signInURL and allowPreflights require protocol HTTP"
 // +kubebuilder:validation:XValidation:rule="[has(self.path), has(self.pathPrefix), has(self.url)].filter(set, set).size() <= 1",message="set at most one of path, pathPrefix and url"
 // +kubebuilder:validation:XValidation:rule="has(self.backendRef) || has(self.url)",message="set backendRef, url or both"
+// +kubebuilder:validation:XValidation:rule="self.protocol == 'HTTP' || !(has(self.setHeaders) || has(self.replaceCookies))",message="setHeaders and replaceCookies require protocol HTTP"
+// +kubebuilder:validation:XValidation:rule="has(self.signInURL) || !has(self.signInParameter)",message="signInParameter requires signInURL"
 type ExternalAuth struct {
 	// HTTP, or GRPC for the service envoy.service.auth.v3.Authorization.
 	// +required
@@ -55,6 +57,13 @@ type ExternalAuth struct {
 	// +optional
 	AllRequestHeaders bool `json:"allRequestHeaders,omitempty"`
 
+	// Further headers of an HTTP check. They replace those of the client and the proxy. The backend does not get them.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=32
+	SetHeaders []ExternalAuthHeader `json:"setHeaders,omitempty"`
+
 	// Method of every HTTP check. If absent, a check has the method of the client's request.
 	// +optional
 	// +kubebuilder:validation:Enum=GET;HEAD;POST
@@ -65,12 +74,18 @@ type ExternalAuth struct {
 	AllowAny2xx bool `json:"allowAny2xx,omitempty"`
 
 	// URL or path to which the client is redirected if the service responds with 401. It gets the request's URL
-	// as the parameter rd, unless it has that parameter. It may use $scheme, $host, $http_host, $request_method,
+	// in signInParameter, unless it has that parameter. It may use $scheme, $host, $http_host, $request_method,
 	// $request_uri and $escaped_request_uri.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:Pattern=`^[!$-~]+$`
 	SignInURL string `json:"signInURL,omitempty"`
+
+	// Query parameter of signInURL that holds the request's URL. Default rd.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[!-~]+$`
+	SignInParameter string `json:"signInParameter,omitempty"`
 
 	// Passes CORS preflight requests to the backend without this check. Browsers send them without credentials.
 	// +optional
@@ -83,9 +98,28 @@ type ExternalAuth struct {
 	// +kubebuilder:validation:MaxItems=32
 	IdentityHeaders []AuthIdentityHeader `json:"identityHeaders,omitempty"`
 
+	// Replaces the client's cookies with the Cookie header of the service's response. Without that header, the
+	// backend gets no cookies.
+	// +optional
+	ReplaceCookies bool `json:"replaceCookies,omitempty"`
+
 	// Milliseconds to wait for the service before responding with 503. Default 2000.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=60000
 	TimeoutMilliseconds *int32 `json:"timeoutMilliseconds,omitempty"`
+}
+
+// ExternalAuthHeader is a header of an HTTP check.
+type ExternalAuthHeader struct {
+	// Name of the header. Host, hop-by-hop headers and the proxy's own headers are reserved.
+	// +required
+	Name AuthHeaderName `json:"name"`
+
+	// Value of the header. It may use the variables of signInURL, $remote_addr, $http_NAME for a request header
+	// and $cookie_NAME. If the result is empty, the check lacks the header.
+	// +optional
+	// +kubebuilder:validation:MaxLength=4096
+	// +kubebuilder:validation:Pattern=`^[ -~]*$`
+	Value string `json:"value,omitempty"`
 }

@@ -37,13 +37,15 @@ type AuthPolicyList struct {
 	Items           []AuthPolicy `json:"items"`
 }
 
-// AuthPolicySpec lists the checks of a policy. A request must pass all of them: first clientIP, then
+// AuthPolicySpec lists the checks of a policy. By default, a request must pass all of them: first clientIP, then
 // basic, jwt or oidc, and then external. With both jwt and oidc, a token or a login is enough.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="(has(self.public) && self.public) != (has(self.clientIP) || has(self.basic) || has(self.jwt) || has(self.oidc) || has(self.external))",message="set either public: true, or at least one of clientIP, basic, jwt, oidc and external"
 // +kubebuilder:validation:XValidation:rule="!(has(self.basic) && (has(self.jwt) || has(self.oidc)))",message="basic cannot be combined with jwt or oidc"
 // +kubebuilder:validation:XValidation:rule="!(has(self.public) && self.public && (has(self.binding) && self.binding || has(self.merge) && self.merge))",message="public: true cannot be combined with binding or merge"
+// +kubebuilder:validation:XValidation:rule="!has(self.satisfy) || self.satisfy != 'Any' || !(has(self.jwt) || has(self.oidc) || has(self.external) && self.external.protocol != 'HTTP')",message="satisfy: Any supports only clientIP, basic, and external with protocol HTTP"
+// +kubebuilder:validation:XValidation:rule="!has(self.satisfy) || self.satisfy != 'Any' || !has(self.clientIP) || has(self.clientIP.allow)",message="with satisfy: Any, clientIP.allow must list the clients that need no credentials"
 type AuthPolicySpec struct {
 	// Gateways, ListenerSets, HTTPRoutes or GRPCRoutes in the policy's namespace. sectionName selects one
 	// listener or rule.
@@ -85,7 +87,23 @@ type AuthPolicySpec struct {
 	// Asks a service whether to allow each request.
 	// +optional
 	External *ExternalAuth `json:"external,omitempty"`
+
+	// With Any, a request needs to pass only one of this policy's checks. The checks of binding and merged
+	// policies still apply. Default All.
+	// +optional
+	Satisfy AuthSatisfy `json:"satisfy,omitempty"`
 }
+
+// AuthSatisfy selects how many checks of a policy a request must pass.
+//
+// +kubebuilder:validation:Enum=All;Any
+type AuthSatisfy string
+
+// Values of AuthSatisfy.
+const (
+	AuthSatisfyAll AuthSatisfy = "All"
+	AuthSatisfyAny AuthSatisfy = "Any"
+)
 
 // ClientIPFilter selects clients by their IP address.
 //

@@ -50,6 +50,7 @@ const (
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.annotationPrefix) || has(self.defaultAnnotations) || has(self.commonSnippet) || has(self.strictTransportSecurity))",message="annotationPrefix, defaultAnnotations, commonSnippet and strictTransportSecurity require the dialect IngressNginx"
+// +kubebuilder:validation:XValidation:rule="has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.noAuthPaths) || has(self.noTLSRedirectPaths))",message="noAuthPaths and noTLSRedirectPaths require the dialect IngressNginx"
 type IngressParametersSpec struct {
 	// Gateway in this namespace that supplies the address, proxies, listeners and default certificate. It serves
 	// the Ingresses of all watched namespaces, whatever its allowedRoutes says.
@@ -107,6 +108,26 @@ type IngressParametersSpec struct {
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:Pattern=`^[ -~]*$`
 	StrictTransportSecurity *string `json:"strictTransportSecurity,omitempty"`
+
+	// Prefixes of the Ingress paths that need no credentials. They are compared with the path in the Ingress, not with
+	// that of a request. Address lists and binding policies still apply. Default /.well-known/acme-challenge.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=1024
+	// +kubebuilder:validation:items:Pattern=`^/`
+	NoAuthPaths []string `json:"noAuthPaths,omitempty"`
+
+	// Prefixes of the Ingress paths that are not redirected to HTTPS. They are compared like noAuthPaths.
+	// Default /.well-known/acme-challenge.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=1024
+	// +kubebuilder:validation:items:Pattern=`^/`
+	NoTLSRedirectPaths []string `json:"noTLSRedirectPaths,omitempty"`
 }
 
 // IngressGatewayReference names a Gateway in the namespace of the IngressParameters.

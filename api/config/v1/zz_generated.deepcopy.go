@@ -821,6 +821,11 @@ func (in *ExternalAuth) DeepCopyInto(out *ExternalAuth) {
 		*out = make([]AuthHeaderName, len(*in))
 		copy(*out, *in)
 	}
+	if in.SetHeaders != nil {
+		in, out := &in.SetHeaders, &out.SetHeaders
+		*out = make([]ExternalAuthHeader, len(*in))
+		copy(*out, *in)
+	}
 	if in.IdentityHeaders != nil {
 		in, out := &in.IdentityHeaders, &out.IdentityHeaders
 		*out = make([]AuthIdentityHeader, len(*in))
@@ -1246,6 +1251,16 @@ func (in *IngressParametersSpec) DeepCopyInto(out *IngressParametersSpec) {
 		in, out := &in.StrictTransportSecurity, &out.StrictTransportSecurity
 		*out = new(string)
 		**out = **in
+	}
+	if in.NoAuthPaths != nil {
+		in, out := &in.NoAuthPaths, &out.NoAuthPaths
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
+	if in.NoTLSRedirectPaths != nil {
+		in, out := &in.NoTLSRedirectPaths, &out.NoTLSRedirectPaths
+		*out = make([]string, len(*in))
+		copy(*out, *in)
 	}
 }
 

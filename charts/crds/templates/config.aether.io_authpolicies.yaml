@@ -257,6 +257,11 @@ spec:
                     - HTTP
                     - GRPC
                     type: string
+                  replaceCookies:
+                    description: |-
+                      Replaces the client's cookies with the Cookie header of the service's response. Without that header, the
+                      backend gets no cookies.
+                    type: boolean
                   requestHeaders:
                     description: |-
                       Headers of the client to include in an HTTP check, in addition to Host, Authorization, Cookie and
@@ -269,10 +274,43 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: set
+                  setHeaders:
+                    description: Further headers of an HTTP check. They replace those
+                      of the client and the proxy. The backend does not get them.
+                    items:
+                      description: ExternalAuthHeader is a header of an HTTP check.
+                      properties:
+                        name:
+                          description: Name of the header. Host, hop-by-hop headers
+                            and the proxy's own headers are reserved.
+                          maxLength: 64
+                          pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                          type: string
+                        value:
+                          description: |-
+                            Value of the header. It may use the variables of signInURL, $remote_addr, $http_NAME for a request header
+                            and $cookie_NAME. If the result is empty, the check lacks the header.
+                          maxLength: 4096
+                          pattern: ^[ -~]*$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  signInParameter:
+                    description: Query parameter of signInURL that holds the request's
+                      URL. Default rd.
+                    maxLength: 64
+                    pattern: ^[!-~]+$
+                    type: string
                   signInURL:
                     description: |-
                       URL or path to which the client is redirected if the service responds with 401. It gets the request's URL
-                      as the parameter rd, unless it has that parameter. It may use $scheme, $host, $http_host, $request_method,
+                      in signInParameter, unless it has that parameter. It may use $scheme, $host, $http_host, $request_method,
                       $request_uri and $escaped_request_uri.
                     maxLength: 1024
                     pattern: ^[!$-~]+$
@@ -308,6 +346,10 @@ spec:
                     set).size() <= 1'
                 - message: set backendRef, url or both
                   rule: has(self.backendRef) || has(self.url)
+                - message: setHeaders and replaceCookies require protocol HTTP
+                  rule: self.protocol == 'HTTP' || !(has(self.setHeaders) || has(self.replaceCookies))
+                - message: signInParameter requires signInURL
+                  rule: has(self.signInURL) || !has(self.signInParameter)
               jwt:
                 description: Requires a JSON Web Token.
                 properties:
@@ -1083,6 +1125,14 @@ spec:
                 description: Allows every request. Use it to exempt a target from
                   a less specific policy that is not binding.
                 type: boolean
+              satisfy:
+                description: |-
+                  With Any, a request needs to pass only one of this policy's checks. The checks of binding and merged
+                  policies still apply. Default All.
+                enum:
+                - All
+                - Any
+                type: string
               targetRefs:
                 description: |-
                   Gateways, ListenerSets, HTTPRoutes or GRPCRoutes in the policy's namespace. sectionName selects one
@@ -1159,6 +1209,15 @@ spec:
             - message: 'public: true cannot be combined with binding or merge'
               rule: '!(has(self.public) && self.public && (has(self.binding) && self.binding
                 || has(self.merge) && self.merge))'
+            - message: 'satisfy: Any supports only clientIP, basic, and external with
+                protocol HTTP'
+              rule: '!has(self.satisfy) || self.satisfy != ''Any'' || !(has(self.jwt)
+                || has(self.oidc) || has(self.external) && self.external.protocol
+                != ''HTTP'')'
+            - message: 'with satisfy: Any, clientIP.allow must list the clients that
+                need no credentials'
+              rule: '!has(self.satisfy) || self.satisfy != ''Any'' || !has(self.clientIP)
+                || has(self.clientIP.allow)'
           status:
             description: |-
               PolicyStatus defines the common attributes that all Policies should include within

@@ -129,6 +129,30 @@ spec:
                 required:
                 - name
                 type: object
+              noAuthPaths:
+                description: |-
+                  Prefixes of the Ingress paths that need no credentials. They are compared with the path in the Ingress, not with
+                  that of a request. Address lists and binding policies still apply. Default /.well-known/acme-challenge.
+                items:
+                  maxLength: 1024
+                  pattern: ^/
+                  type: string
+                maxItems: 64
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: set
+              noTLSRedirectPaths:
+                description: |-
+                  Prefixes of the Ingress paths that are not redirected to HTTPS. They are compared like noAuthPaths.
+                  Default /.well-known/acme-challenge.
+                items:
+                  maxLength: 1024
+                  pattern: ^/
+                  type: string
+                maxItems: 64
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: set
               publishStatus:
                 description: |-
                   Whether to write the Gateway's addresses to the status of each Ingress. external-dns then moves its records.
@@ -153,6 +177,9 @@ spec:
                 require the dialect IngressNginx
               rule: has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.annotationPrefix)
                 || has(self.defaultAnnotations) || has(self.commonSnippet) || has(self.strictTransportSecurity))
+            - message: noAuthPaths and noTLSRedirectPaths require the dialect IngressNginx
+              rule: has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.noAuthPaths)
+                || has(self.noTLSRedirectPaths))
         required:
         - spec
         type: object

@@ -28,6 +28,7 @@ var plainFields = set(`
 	contentType contentTypes cookieDomain deny dialect domain fromCookie fromHeader header headersWithUnderscores identityHeaders
 	idle listFormat methods minVersion paths pattern per realm redirectScheme requestHeaders responseHeaders routeScopes sameSite
 	scopes serverName source strictTransportSecurity trustedCIDRs unit upgrades userHeader
+	noAuthPaths noTLSRedirectPaths satisfy signInParameter
 
 	addressType addresses appProtocol clusterIP clusterIPs externalIPs externalName externalTrafficPolicy internalTrafficPolicy
 	ipFamilies ipFamilyPolicy loadBalancerClass loadBalancerIP loadBalancerSourceRanges port sessionAffinity targetPort

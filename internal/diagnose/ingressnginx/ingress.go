@@ -28,6 +28,7 @@ func (c *Controller) Check(o *networkingv1.Ingress) []Finding {
 	x := &ingressCheck{c: c, o: o}
 	x.snippets()
 	x.blockLists()
+	x.globalAlternative()
 	if c.pod != nil {
 		x.class()
 		x.namespace()

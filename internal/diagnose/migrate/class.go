@@ -78,6 +78,12 @@ func (x *class) apply(spec *configv1.IngressParametersSpec) {
 	if !strings.Contains(spec.CommonSnippet, own.CommonSnippet) {
 		spec.CommonSnippet = own.CommonSnippet + spec.CommonSnippet
 	}
+	if len(own.NoAuthPaths) > 0 {
+		spec.NoAuthPaths = own.NoAuthPaths
+	}
+	if len(own.NoTLSRedirectPaths) > 0 {
+		spec.NoTLSRedirectPaths = own.NoTLSRedirectPaths
+	}
 	defaults := map[string]string{}
 	maps.Copy(defaults, spec.DefaultAnnotations)
 	maps.Copy(defaults, own.DefaultAnnotations)

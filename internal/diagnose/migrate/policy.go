@@ -33,6 +33,7 @@ func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
 		r.site.ingress.note(Error, r.Fields["basic"], "an AuthPolicy reads its users from the entry %s in the htpasswd format; add it to Secret %s, or requests get 500",
 			configv1.BasicAuthKey, spec.Basic.SecretRef.Name)
 	}
+	m.checkPasswordFile(r)
 	spec.Merge = true
 	if r.Public { // only a policy that does not merge lifts authentication, and it lifts address lists too
 		for _, inherited := range m.inherited(r.site) {
@@ -41,6 +42,7 @@ func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
 		for _, inherited := range m.inherited(r.site) {
 			if !spec.Merge && spec.ClientIP == nil && inherited.ClientIP != nil {
 				spec.ClientIP, spec.Public = inherited.ClientIP, false
+				r.requireAllChecks(spec)
 				r.site.ingress.note(Warning, r.field(), "the AuthPolicy has a copy of the Gateway's address list, because it lifts the Gateway's other checks")
 			}
 		}

@@ -25,7 +25,8 @@ type Policy struct {
 	Allow   []netip.Prefix // empty allows every address that is not denied
 	Deny    []netip.Prefix
 	Authentication
-	External *External
+	External   *External
+	SatisfyAny bool // one check is enough
 }
 
 // Encode returns the filters of the policy, and the secrets that they need. A policy without checks has none.
@@ -34,6 +35,10 @@ func (p Policy) Encode() ([]stage.Chain, []*resource.Resource, error) {
 		return nil, nil, errors.New("basic cannot be combined with jwt or oidc")
 	}
 	b := &builder{policy: p}
+	if p.HasAlternatives() {
+		b.addAlternatives()
+		return b.chains, b.resources, b.Err()
+	}
 	var own, fallback filters
 	switch {
 	case !p.expressible():

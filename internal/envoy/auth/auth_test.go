@@ -58,3 +58,10 @@ func FuzzKeys(f *testing.F) {
 		}
 	})
 }
+
+func TestExpansionIsLimited(t *testing.T) {
+	v := auth.Variables{Header: map[string][]string{"A": {strings.Repeat("x", 50<<10)}}}
+	if _, err := v.Expand(map[string]string{"a": "$http_a$http_a", "b": "$http_a"}); err == nil {
+		t.Error("150 KiB of variables are accepted")
+	}
+}

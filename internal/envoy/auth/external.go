@@ -34,7 +34,16 @@ func checkFilter(mutable []string) *extauthzv3.ExtAuthz {
 
 // builtIn reports whether Envoy's own filter can make the check.
 func (e External) builtIn() bool {
-	return e.URL == "" && e.Method == "" && e.SignInURL == "" && !e.AllHeaders && !e.Any2xx && !e.AllowPreflights
+	return e.URL == "" && e.Method == "" && e.SignInURL == "" && !e.AllHeaders && !e.Any2xx && !e.AllowPreflights &&
+		len(e.SetHeaders) == 0 && !e.ReplaceCookies
+}
+
+// MutableHeaders returns the names of the request headers that the service may change.
+func (e External) MutableHeaders() []string {
+	if e.ReplaceCookies {
+		return append(slices.Clip(e.IdentityHeaders), "cookie")
+	}
+	return e.IdentityHeaders
 }
 
 // ClientHeaders returns the names of the client's headers that an HTTP check includes, unless AllHeaders is set.

@@ -1,6 +1,9 @@
 package auth
 
-import "time"
+import (
+	"net/netip"
+	"time"
+)
 
 // Proxies receive and store the types of this file as JSON, within a [Check]. A proxy refuses a check with a
 // field that it does not know, so a new field must be omitted while it is unused. Header names are in lower case.
@@ -136,4 +139,16 @@ type External struct {
 	StatusOnly bool `json:"statusOnly,omitempty"`
 	// ClearAuthorization removes the client's Authorization header unless the service replaces it. It requires URL.
 	ClearAuthorization bool `json:"clearAuthorization,omitempty"`
+	// DenialCookies also passes on the service's cookies when StatusOnly hides its response.
+	DenialCookies bool `json:"denialCookies,omitempty"`
+
+	SetHeaders      map[string]string `json:"setHeaders,omitempty"`      // see [Variables.Expand]
+	SignInParameter string            `json:"signInParameter,omitempty"` // replaces rd
+	ReplaceCookies  bool              `json:"replaceCookies,omitempty"`  // the backend gets only the service's Cookie header
+}
+
+// Alternatives makes one check enough: the client's address, Basic or External, in that order.
+type Alternatives struct {
+	Allow []netip.Prefix `json:"allow,omitempty"` // empty admits no client by its address
+	Deny  []netip.Prefix `json:"deny,omitempty"`
 }

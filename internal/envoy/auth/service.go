@@ -22,19 +22,23 @@ import (
 const (
 	// CheckKey is the key of the gRPC metadata with which Envoy names the resource of a [Check].
 	CheckKey = "aether-check"
+	// ClientKey is the key of the gRPC metadata with the client's address, as derived from trusted proxies. The
+	// request itself names only the peer. The address is in brackets, because Envoy would omit an empty value.
+	ClientKey = "aether-client"
 
 	// authenticationTimeout covers four calls to a provider in a row: for metadata, keys, tokens and claims.
 	authenticationTimeout = 35 * time.Second
 )
 
-// Check tells the auth service what to check. It has either an Authentication or External.
+// Check tells the auth service what to check. Without Alternatives, it has either an Authentication or External.
 type Check struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"` // of the policy
 	Authentication
 	// PublishClaims makes verified claims available to a gRPC authorization service.
-	PublishClaims bool      `json:"publishClaims,omitempty"`
-	External      *External `json:"external,omitempty"`
+	PublishClaims bool          `json:"publishClaims,omitempty"`
+	External      *External     `json:"external,omitempty"`
+	Alternatives  *Alternatives `json:"alternatives,omitempty"`
 }
 
 // DecodeCheck reads a check from its resource. It rejects unknown fields, which could restrict access.
@@ -74,7 +78,7 @@ func (b *builder) delegateAuthentication() filters {
 
 // delegateExternal returns the filter that makes the auth service ask an authorization service.
 func (b *builder) delegateExternal(e *External) *extauthzv3.ExtAuthz {
-	return serviceFilter(b.publishCheck(Check{External: e}), e.Timeout+time.Second, e.IdentityHeaders)
+	return serviceFilter(b.publishCheck(Check{External: e}), e.Timeout+time.Second, e.MutableHeaders())
 }
 
 func serviceFilter(check string, timeout time.Duration, mutable []string) *extauthzv3.ExtAuthz {
@@ -82,7 +86,7 @@ func serviceFilter(check string, timeout time.Duration, mutable []string) *extau
 	config.EncodeRawHeaders = true // keeps repeated headers apart, and bytes that are not UTF-8
 	config.Services = &extauthzv3.ExtAuthz_GrpcService{GrpcService: &corev3.GrpcService{
 		TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.AuthCluster}},
-		InitialMetadata: []*corev3.HeaderValue{{Key: CheckKey, Value: check}},
+		InitialMetadata: []*corev3.HeaderValue{{Key: CheckKey, Value: check}, {Key: ClientKey, Value: "[%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%]"}},
 		Timeout:         durationpb.New(timeout),
 	}}
 	return config

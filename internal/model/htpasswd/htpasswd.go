@@ -45,7 +45,16 @@ var formats = sync.OnceValue(func() []format {
 })
 
 // Parse returns the hashes of a file by user name.
-func Parse(file []byte) (map[string]string, error) {
+func Parse(file []byte) (map[string]string, error) { return parse(file, false) }
+
+// ParseLenient is like [Parse], but skips the lines with which nginx admits nobody: those without a hash, and all but
+// the first line of a user. The result may be empty.
+func ParseLenient(file []byte) (map[string]string, error) { return parse(file, true) }
+
+// possibleHash matches the texts that nginx may accept a password for: those with a scheme, and both kinds of DES.
+var possibleHash = regexp.MustCompile(`^(?:[${]|[./0-9A-Za-z]{13}$|_[./0-9A-Za-z]{19}$)`)
+
+func parse(file []byte, lenient bool) (map[string]string, error) {
 	if len(file) > maxSize {
 		return nil, fmt.Errorf("has %d bytes, but the limit is %d", len(file), maxSize)
 	}
@@ -58,8 +67,15 @@ func Parse(file []byte) (map[string]string, error) {
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		user, rest, _ := strings.Cut(line, ":")
+		user, rest, named := strings.Cut(line, ":")
 		hash, _, _ := strings.Cut(rest, ":") // a comment may follow
+		if lenient && (!named || lines[user] > 0) {
+			continue
+		}
+		if lenient && !possibleHash.MatchString(hash) {
+			lines[user] = i + 1 // a later line must not unlock the user
+			continue
+		}
 		if err := check(user, hash); err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
@@ -68,7 +84,7 @@ func Parse(file []byte) (map[string]string, error) {
 		}
 		users[user], lines[user] = hash, i+1
 	}
-	if len(users) == 0 {
+	if len(users) == 0 && !lenient {
 		return nil, errors.New("lists no user")
 	}
 	return users, nil

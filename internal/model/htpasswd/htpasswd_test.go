@@ -55,6 +55,20 @@ func TestInvalidFiles(t *testing.T) {
 	}
 }
 
+func TestLenientParsingSkipsOnlyLinesThatAdmitNobody(t *testing.T) {
+	first, second := hashes["htpasswd -B"], hashes["htpasswd -5 -r 2000"]
+	lines := []string{"ann:", "ann:" + first, "bob", "bob:" + first, "bob:" + second, "cy:!" + first, "di:hunter2"}
+	users, err := htpasswd.ParseLenient([]byte(strings.Join(lines, "\n")))
+	if err != nil || len(users) != 1 || users["bob"] != first {
+		t.Errorf("got %v, %v; want only the first hash of bob", users, err)
+	}
+	for _, hash := range []string{"{PLAIN}hunter2", "abcdefghijklm", "$y$a$b$c"} {
+		if _, err := htpasswd.ParseLenient([]byte("ann:" + hash)); err == nil {
+			t.Errorf("%s is skipped, although nginx may accept it", hash)
+		}
+	}
+}
+
 func FuzzFile(f *testing.F) {
 	for _, hash := range hashes {
 		f.Add([]byte("ann:" + hash))

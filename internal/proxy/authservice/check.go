@@ -22,14 +22,17 @@ type owner struct {
 // check is an [auth.Check] that is ready for requests.
 type check struct {
 	owner      owner
-	preflights bool // they pass unchecked
+	preflights bool     // they pass unchecked
+	unverified []string // further headers to remove from those preflights
 	method     func(context.Context, *request) answer
 	log        rate.Sometimes
 }
 
 func (c *check) decide(ctx context.Context, r *request) answer {
 	if c.preflights && r.isPreflight() {
-		return allow(auth.Decision{Remove: []string{auth.Authorization}})
+		a := allow(auth.Decision{Remove: []string{auth.Authorization}})
+		a.removed = c.unverified
+		return a
 	}
 	return c.method(ctx, r)
 }
@@ -64,8 +67,13 @@ func (s *Service) prepare(spec auth.Check) (c *check, err error) {
 		c.method, c.preflights = tokens.check, spec.Token.AllowPreflights
 	}
 	switch {
+	case spec.Alternatives != nil:
+		c.method = s.newAlternatives(spec, c.owner).check
 	case spec.External != nil:
 		c.method, c.preflights = external{spec.External, s.client.HTTP(spec.External.Endpoint)}.check, spec.External.AllowPreflights
+		if spec.External.ReplaceCookies {
+			c.unverified = []string{"cookie"}
+		}
 	case spec.Basic != nil:
 		c.method, c.preflights = newBasic(spec.Basic, c.owner, s.passwords).check, spec.Basic.AllowPreflights
 	case spec.Login != nil:

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/textproto"
 	"net/url"
 	"regexp"
 	"slices"
@@ -33,9 +34,17 @@ func (e external) check(ctx context.Context, r *request) answer {
 		err = detailed.Err
 	}
 	if err != nil {
-		return fail(http.StatusServiceUnavailable, "The authorization service is unavailable.", fmt.Errorf("ask the authorization service: %w", err))
+		return e.failure(err)
 	}
 	return a
+}
+
+func (e external) failure(err error) answer {
+	err = fmt.Errorf("ask the authorization service: %w", err)
+	if e.StatusOnly {
+		return fail(http.StatusInternalServerError, "The authorization service has failed.", err)
+	}
+	return fail(http.StatusServiceUnavailable, "The authorization service is unavailable.", err)
 }
 
 func (e external) ask(ctx context.Context, r *request) (answer, error) {
@@ -48,41 +57,83 @@ func (e external) ask(ctx context.Context, r *request) (answer, error) {
 	if req.Method == "QUERY" { // Envoy rejects this method without a type, even if there is no body
 		req.Header.Set("content-type", r.value("content-type"))
 	}
+	if err := e.setHeaders(req.Header, r); err != nil {
+		return answer{}, err
+	}
 	resp, err := e.client.Do(req)
 	if err != nil {
 		return answer{}, err
 	}
 	defer resp.Body.Close()
 	cookies := resp.Header.Values("set-cookie") // they let the service start or renew a session
+	var denialCookies []string
+	if e.DenialCookies {
+		denialCookies = cookies
+	}
 	switch status := resp.StatusCode; {
 	case status == http.StatusOK, e.Any2xx && status/100 == 2:
-		a := answer{allowed: true, identity: http.Header{}, header: http.Header{}}
-		for _, name := range e.IdentityHeaders {
-			if values := resp.Header.Values(name); len(values) > 0 {
-				a.identity.Set(name, strings.Join(values, ","))
-			}
-		}
-		if e.ClearAuthorization && len(a.identity.Values(auth.Authorization)) == 0 {
-			a.removed = []string{auth.Authorization}
-		}
-		// As in Envoy's own check. Envoy ignores the names that are not identity headers.
-		for name := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(resp.Header.Values(headersToRemove), " "), ",", " ")) {
-			a.removed = append(a.removed, strings.ToLower(asUTF8(name)))
-		}
-		return a.with("set-cookie", cookies...), nil
+		return e.admit(resp.Header).with("set-cookie", cookies...), nil
 	case e.StatusOnly && status != http.StatusUnauthorized && status != http.StatusForbidden:
-		return fail(http.StatusInternalServerError, "The authorization service has failed.", fmt.Errorf("ask the authorization service: status %d", status)), nil
+		return e.failure(fmt.Errorf("status %d", status)).with("set-cookie", denialCookies...), nil
 	case status < http.StatusOK, status >= http.StatusInternalServerError:
 		return answer{}, fmt.Errorf("status %d", status)
 	case status == http.StatusUnauthorized && e.SignInURL != "":
-		location, err := auth.SignInURL(e.SignInURL, r.Target)
-		return redirect(http.StatusFound, location).with("set-cookie", cookies...), err
+		return e.signIn(r).with("set-cookie", cookies...), nil
 	case e.StatusOnly:
-		return deny(status, http.StatusText(status)+".").with("www-authenticate", resp.Header.Values("www-authenticate")...), nil
+		return deny(status, http.StatusText(status)+".").with("www-authenticate", resp.Header.Values("www-authenticate")...).with("set-cookie", denialCookies...), nil
 	}
 	body, err := io.ReadAll(resp.Body)
 	maps.DeleteFunc(resp.Header, func(name string, _ []string) bool { return endsHere(name) })
 	return answer{status: resp.StatusCode, header: resp.Header, body: string(body)}, err
+}
+
+// admit allows a request, and changes it according to the headers of the service's response.
+func (e external) admit(header http.Header) answer {
+	a := answer{allowed: true, identity: http.Header{}, header: http.Header{}}
+	for _, name := range e.IdentityHeaders {
+		if values := header.Values(name); len(values) > 0 {
+			a.identity.Set(name, strings.Join(values, ","))
+		}
+	}
+	if e.ClearAuthorization && len(a.identity.Values(auth.Authorization)) == 0 {
+		a.removed = []string{auth.Authorization}
+	}
+	switch cookies := strings.Join(header.Values("cookie"), "; "); {
+	case !e.ReplaceCookies:
+	case cookies == "":
+		a.removed = append(a.removed, "cookie")
+	default:
+		a.identity.Set("cookie", cookies)
+	}
+	// As in Envoy's own check. Envoy ignores the names that are not identity headers.
+	for name := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(header.Values(headersToRemove), " "), ",", " ")) {
+		a.removed = append(a.removed, strings.ToLower(asUTF8(name)))
+	}
+	return a
+}
+
+func (e external) signIn(r *request) answer {
+	location, err := auth.SignInURL(e.SignInURL, e.SignInParameter, r.Target)
+	if err != nil {
+		return e.failure(err)
+	}
+	return redirect(http.StatusFound, location)
+}
+
+// setHeaders applies the policy's own headers to those of a check.
+func (e external) setHeaders(out http.Header, r *request) error {
+	own, err := auth.Variables{Target: r.Target, Client: r.client, Header: textproto.MIMEHeader(r.header)}.Expand(e.SetHeaders)
+	if err != nil {
+		return err
+	}
+	for name, value := range own {
+		if value == "" && name != "user-agent" { // Go would add its own
+			out.Del(name)
+		} else {
+			out.Set(name, value)
+		}
+	}
+	return nil
 }
 
 var percent = regexp.MustCompile(`%([[:xdigit:]]{2})?`)

@@ -1,11 +1,13 @@
 package authservice
 
 import (
+	"context"
 	"net/http"
 	"net/netip"
 	"strings"
 
 	authv3 "github.com/envoyproxy/go-control-plane/envoy/service/auth/v3"
+	"google.golang.org/grpc/metadata"
 
 	"aether.io/aether/internal/envoy/auth"
 )
@@ -17,7 +19,7 @@ type request struct {
 	client netip.Addr
 }
 
-func readRequest(in *authv3.CheckRequest) *request {
+func readRequest(ctx context.Context, in *authv3.CheckRequest) *request {
 	r := &request{header: http.Header{}, Target: auth.Target{Scheme: "http"}}
 	for _, h := range in.GetAttributes().GetRequest().GetHttp().GetHeaderMap().GetHeaders() {
 		switch name, value := h.GetKey(), string(h.GetRawValue()); {
@@ -35,7 +37,11 @@ func readRequest(in *authv3.CheckRequest) *request {
 	if first, _, _ := strings.Cut(r.header.Get("x-forwarded-proto"), ","); strings.EqualFold(strings.TrimSpace(first), "https") {
 		r.Scheme = "https"
 	}
-	r.client, _ = netip.ParseAddr(in.GetAttributes().GetSource().GetAddress().GetSocketAddress().GetAddress())
+	client := in.GetAttributes().GetSource().GetAddress().GetSocketAddress().GetAddress()
+	if derived := metadata.ValueFromIncomingContext(ctx, auth.ClientKey); len(derived) > 0 { // controllers up to 0.3 omit it
+		client = strings.Trim(derived[0], "[]")
+	}
+	r.client, _ = netip.ParseAddr(client)
 	return r
 }
 

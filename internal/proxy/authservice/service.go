@@ -127,7 +127,7 @@ func (s *Service) answer(ctx context.Context, name string, in *authv3.CheckReque
 	a := overloaded(errBudget)
 	if release, admitted := s.budget.take(c.owner, proto.Size(in)); admitted {
 		defer release()
-		a = c.decide(ctx, readRequest(in))
+		a = c.decide(ctx, readRequest(ctx, in))
 	}
 	if ctx.Err() != nil { // the client has left
 		a.err = nil

@@ -23,11 +23,13 @@ type Inline struct {
 
 // Options holds the settings that only inline policies can have.
 type Options struct {
-	DecodedPaths bool   // see [route.CaptureConfig]
-	UserPerEntry bool   // each entry of the password Secret is a user
-	StatusOnly   bool   // the client does not get the response of an external check that denies it
-	LimitStatus  uint32 // replaces 429
-	MaxBodyBytes uint64 // replaces maxRequestBodyKiB, if that is set
+	DecodedPaths  bool   // see [route.CaptureConfig]
+	UserPerEntry  bool   // each entry of the password Secret is a user
+	LenientUsers  bool   // the password file may have lines that admit nobody
+	StatusOnly    bool   // the client does not get the response of an external check that denies it
+	DenialCookies bool   // with StatusOnly, the client still gets the cookies of that response
+	LimitStatus   uint32 // replaces 429
+	MaxBodyBytes  uint64 // replaces maxRequestBodyKiB, if that is set
 	// ClearAuthorization removes Authorization if it is an identity header that an external check does not return.
 	ClearAuthorization bool
 	Edits              *traffic.Edits // nil keeps the redirects and cookies of backends

@@ -67,6 +67,8 @@ type Effect struct {
 	// ErrorPages and GRPCWeb run before the Chains of all policies, on HTTP and gRPC routes respectively. Query runs
 	// after their checks and limits. The kind names these chains.
 	ErrorPages, GRPCWeb, Query *stage.Chain
+	// Alternatives means that a request needs to pass only one of the checks.
+	Alternatives bool
 	// Tuned gives the backends of the targets their own clusters, with the settings of [Kind.Tuning].
 	Tuned bool
 }

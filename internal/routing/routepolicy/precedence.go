@@ -137,6 +137,9 @@ func (r resolver) narrow(e effective, toHTTPS bool) effective {
 	if toHTTPS && r.kind.FailClosed && e.Target != r.at.Route && e.usable() {
 		e.RedirectsFirst = e.applied()&^r.schema.beforeRedirect != 0
 		e.omitted |= e.Fields &^ r.schema.beforeRedirect
+		if e.Alternatives && e.RedirectsFirst { // any client may have credentials after the redirect
+			e.omitted = e.Fields
+		}
 	}
 	switch {
 	case e.omitted == 0 || !e.usable():

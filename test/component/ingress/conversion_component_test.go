@@ -17,7 +17,7 @@ import (
 )
 
 // convert replaces an Ingress for the backend a with its conversion, and deletes its class. spec holds the GatewayParameters.
-func (r *rig) convert(t *testing.T, in ingress, spec string) {
+func (r *rig) convert(t *testing.T, in ingress, spec string, others ...string) {
 	t.Helper()
 	var stdin bytes.Buffer
 	reader := must.Get(loader.New(&stdin))(t)
@@ -28,6 +28,7 @@ func (r *rig) convert(t *testing.T, in ingress, spec string) {
 	input := []string{
 		"", base, parameters(spec), class("nginx", "dialect: IngressNginx"), serviceAt("default", "a", r.ports["a"]), in.String(),
 	}
+	input = append(input, others...)
 	c := migrate.Config{
 		Load:     load,
 		Analysis: analyze.Config{ControllerName: "example.com/ours", ReleaseNamespace: "aether-system", Now: time.Now()},

@@ -61,11 +61,9 @@ func addressLists(t *testing.T, r *rig) {
 	const own, other = "127.0.0.0/8", "192.0.2.0/24"
 	r.apply(t, annotated("allowed", values{"allowlist-source-range": own, "denylist-source-range": other}), annotated("denied", values{"denylist-source-range": own}),
 		annotated("unlisted", values{"allowlist-source-range": other}), annotated("older", values{"whitelist-source-range": other}),
-		annotated("all", values{"satisfy": "all", "allowlist-source-range": own, "auth-url": "http://login/"}),
-		annotated("any", values{"satisfy": "any", "allowlist-source-range": own, "auth-url": "http://login/"}))
+		annotated("all", values{"satisfy": "all", "allowlist-source-range": own, "auth-url": "http://login/"}))
 	r.expectAll(t, values{"http://allowed.test/": "a /", "http://denied.test/": "403", "http://unlisted.test/": "403", "http://older.test/": "403", "http://all.test/": "401"})
 	r.expectIdentical(t, "allowed", "all")
-	r.expectCause(t, "any", "BehaviorDiffers metadata.annotations[satisfy]")
 }
 
 func checkOptions(t *testing.T, r *rig) {
@@ -76,7 +74,8 @@ func checkOptions(t *testing.T, r *rig) {
 	})
 	r.apply(t, r.service(t, echo.Config{Name: "post", Handler: onlyPost}), annotated("post", values{"auth-url": "http://post/", "auth-method": "POST"}),
 		annotated("back", values{"auth-url": "http://post/", "auth-signin": "https://login.test/", "auth-signin-redirect-param": "back"}))
-	r.expectAll(t, values{"http://post.test/": "a /", "http://back.test/x": "302 https://login.test/?back=http://back.test%2Fx&rd=http%3A%2F%2Fback.test%2Fx"})
+	r.expectAll(t, values{"http://post.test/": "a /", "http://back.test/x": "302 https://login.test/?back=http://back.test%2Fx"})
+	r.expectIdentical(t, "back")
 }
 
 func corsLists(t *testing.T, r *rig) {

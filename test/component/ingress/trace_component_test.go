@@ -136,7 +136,7 @@ func isConditional(result *trace.Result, req request, got response) bool {
 	}
 	switch got.status {
 	case http.StatusForbidden:
-		return got.body == deniedAddress && names("clientIP", true)
+		return got.body == deniedAddress && names("clientIP", true) || got.body == "Forbidden.\n" && names("external", true)
 	case http.StatusUnauthorized:
 		return names("basic", true) || names("external", true)
 	case http.StatusFound:

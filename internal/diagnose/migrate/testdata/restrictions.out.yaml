@@ -24,6 +24,7 @@
 #     backends:
 #       allowUnverifiedTLS: true
 
+# warning: Ingress/shop/login: metadata.annotations[nginx.ingress.kubernetes.io/auth-url]: the check does not get the password, and a wrong password gives 401 even with auth-signin
 # warning: Ingress/shop/login: metadata.annotations[nginx.ingress.kubernetes.io/auth-url]: a client that the authorization service denies gets that service's response, and not just its status
 ---
 apiVersion: gateway.networking.k8s.io/v1

@@ -64,9 +64,18 @@ func (r *reader) readAccess() {
 		r.in.access = append(append(r.in.access, allowed...), accessRule{all: true})
 	}
 	r.in.auth = r.authentication()
-	if strings.EqualFold(r.text("satisfy"), "any") && r.in.auth.checks()+min(len(r.in.access), 1) > 1 {
-		r.differs("satisfy", "a request must pass all checks, and not just one")
+}
+
+// clientFilter is like the function [clientFilter], and also considers the location's other checks.
+func (l *location) clientFilter(rules []accessRule) (*configv1.ClientIPFilter, bool) {
+	if a := l.ingress.auth; !l.authenticates() || a.satisfy == "" {
+		return clientFilter(rules)
 	}
+	// With satisfy any, only an allow directive replaces credentials, and credentials override a deny directive.
+	if filter, admitsAny := clientFilter(append(slices.Clip(rules), accessRule{all: true})); admitsAny {
+		return filter, true
+	}
+	return nil, true
 }
 
 var everyAddress = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}

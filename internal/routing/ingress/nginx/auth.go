@@ -21,10 +21,12 @@ import (
 
 // authentication holds the password and external checks of an Ingress.
 type authentication struct {
-	basic        *configv1.BasicAuth
-	userPerEntry bool
-	external     *configv1.ExternalAuth // its URL may have $host
-	noGlobal     bool
+	basic           *configv1.BasicAuth
+	userPerEntry    bool
+	external        *configv1.ExternalAuth // its URL may have $host
+	noGlobal        bool
+	satisfy         configv1.AuthSatisfy // Any or empty
+	alwaysSetCookie bool
 }
 
 func (a *authentication) checks() (n int) {
@@ -51,7 +53,31 @@ func (r *reader) authentication() *authentication {
 	if a.checks() == 0 && !a.noGlobal {
 		return nil
 	}
+	if a.checks() > 0 {
+		a.satisfy = r.satisfy()
+	}
+	if a.external != nil {
+		a.alwaysSetCookie, _ = strconv.ParseBool(r.text("auth-always-set-cookie")) // the catalog reports other values
+	}
+	if a.external != nil && a.external.ReplaceCookies && r.text("affinity") != "" {
+		r.differs("affinity", "a session keeps its endpoint only if the Cookie header of the check's response has the affinity cookie")
+	}
+	if a.checks() > 1 && a.satisfy == "" {
+		r.differs("auth-url", "the check does not get the password, and a wrong password gives 401 even with auth-signin")
+	}
 	return &a
+}
+
+// satisfy accepts only the spelling that ingress-nginx does, because any admits more requests.
+func (r *reader) satisfy() configv1.AuthSatisfy {
+	switch text := r.text("satisfy"); text {
+	case "any":
+		return configv1.AuthSatisfyAny
+	case "", "all":
+	default:
+		r.report(report.ReasonSettingIgnored, "satisfy", "%q is neither any nor all, so a request must pass all checks", text)
+	}
+	return ""
 }
 
 // unquotable matches the characters that a realm cannot have.
@@ -86,7 +112,7 @@ var (
 	checkURL     = regexp.MustCompile(`^https?://[-A-Za-z0-9.:\[\]]+([/?][^"#$[:^graph:]]*)?$`)
 	plainHeader  = regexp.MustCompile(`^[a-z0-9][-a-z0-9]{0,63}$`)
 	// proxyHeader matches the headers that an AuthPolicy cannot take from its service.
-	proxyHeader = regexp.MustCompile(`^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|cookie|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$`)
+	proxyHeader = regexp.MustCompile(`^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$`)
 )
 
 // checkMilliseconds is nginx's default timeout for the check.
@@ -103,68 +129,43 @@ func (r *reader) external() *configv1.ExternalAuth {
 	}
 	e := &configv1.ExternalAuth{
 		Protocol: configv1.ExternalAuthHTTP, URL: configv1.AuthURL(target), AllRequestHeaders: true, AllowAny2xx: true,
-		Method: strings.ToUpper(cmp.Or(r.text("auth-method"), "GET")), SignInURL: r.signIn(), TimeoutMilliseconds: new(int32(checkMilliseconds)),
+		Method: strings.ToUpper(cmp.Or(r.text("auth-method"), "GET")), TimeoutMilliseconds: new(int32(checkMilliseconds)),
 	}
 	if !slices.Contains([]string{"GET", "HEAD", "POST"}, e.Method) {
 		r.deny("auth-method", "%q is not GET, HEAD or POST", e.Method)
 	}
 	for _, name := range r.list("auth-response-headers") {
-		switch name = strings.ToLower(name); {
-		case !isIdentityHeader(name):
+		name = strings.ToLower(name)
+		if isIdentityHeader(name) {
+			takeHeader(e, name)
+		} else {
 			r.deny("auth-response-headers", "the header %q cannot be taken from the service", name)
-		case !slices.Contains(e.IdentityHeaders, configv1.AuthIdentityHeader(name)):
-			e.IdentityHeaders = append(e.IdentityHeaders, configv1.AuthIdentityHeader(name))
 		}
 	}
-	r.checkAuthSnippet()
+	e.SignInURL, e.SignInParameter = r.signIn()
+	r.readCheckHeaders(e)
 	return e
 }
 
-func (r *reader) signIn() string {
-	target := strings.NewReplacer("$best_http_host", "$http_host", "$pass_access_scheme", "$scheme").Replace(r.text("auth-signin"))
+// signIn returns the sign-in URL, and the name of its return parameter unless that is the default.
+func (r *reader) signIn() (target, parameter string) {
+	target = strings.NewReplacer("$best_http_host", "$http_host", "$pass_access_scheme", "$scheme").Replace(r.text("auth-signin"))
 	if target == "" {
-		return ""
+		return "", ""
 	}
-	if name := r.text("auth-signin-redirect-param"); name != "" && name != "rd" && !strings.Contains(target, name+"=") {
-		separator := "?"
-		if strings.Contains(target, "?") {
-			separator = "&"
-		}
-		target += separator + url.QueryEscape(name) + "=$scheme://$http_host$escaped_request_uri"
+	if name := r.text("auth-signin-redirect-param"); name != "rd" {
+		parameter = name
 	}
-	_, err := auth.SignInURL(target, auth.Target{})
+	// Unlike an AuthPolicy, ingress-nginx does not escape the scheme and the host.
+	target = auth.WithReturnURL(target, target, parameter, "$scheme://$http_host$escaped_request_uri")
+	_, err := auth.SignInURL(target, parameter, auth.Target{})
 	if strings.ContainsFunc(target, func(c rune) bool { return c <= ' ' || c > '~' }) {
 		err = errors.New("must be printable ASCII without spaces")
 	}
 	if err != nil {
 		r.deny("auth-signin", "%v", err)
 	}
-	return target
-}
-
-// checkAuthSnippet accepts the snippets that set what every check already has.
-func (r *reader) checkAuthSnippet() {
-	const name = "auth-snippet"
-	sent := map[string][]string{
-		"x-forwarded-method": {"$request_method"}, "x-original-method": {"$request_method"},
-		"x-forwarded-host": {"$host", "$http_host", "$best_http_host"}, "x-forwarded-proto": {"$scheme", "$pass_access_scheme"},
-		"x-forwarded-uri": {"$request_uri"}, "x-original-uri": {"$request_uri"}, "x-auth-request-redirect": {"$request_uri"},
-		"x-original-url": {"$scheme://$http_host$request_uri", "$scheme://$host$request_uri"},
-		"x-real-ip":      {"$remote_addr"}, "x-forwarded-for": {"$remote_addr", "$proxy_add_x_forwarded_for"}, "content-length": {""},
-	}
-	directives, err := parseSnippet(r.text(name), false)
-	if err != nil {
-		r.deny(name, "%v", err)
-	}
-	for _, d := range directives {
-		switch {
-		case d.Directive == "proxy_set_header" && slices.Contains(sent[strings.ToLower(d.Args[0])], d.Args[1]):
-		case isHarmless(d.Directive):
-			r.report(report.ReasonSettingIgnored, name, "line %d: %s has no effect", d.Line, d.Directive)
-		default:
-			r.deny(name, "line %d: only the headers that every check has can be set", d.Line)
-		}
-	}
+	return target, parameter
 }
 
 // clusterName matches the DNS name of a Service. With only a name and a namespace, it could also be a public one.
@@ -182,8 +183,10 @@ func (e *expander) externalCheck(in *Ingress, host string) (*configv1.ExternalAu
 		return nil, fmt.Errorf("the URL is invalid: %w", errors.Unwrap(err))
 	}
 	b, inCluster := e.serviceAt(in.object.Namespace, u)
-	if l := e.plainLocation(u); !inCluster && l != nil {
-		b, inCluster, u.Scheme = l.backend, true, "http"
+	if !inCluster {
+		if l := e.checkLocation(in, host, u); l != nil {
+			b, inCluster, u.Scheme = l.backend, true, "http"
+		}
 	}
 	if check.URL = configv1.AuthURL(u.String()); !inCluster {
 		return &check, nil
@@ -217,25 +220,4 @@ func (e *expander) serviceAt(namespace string, u *url.URL) (expansion.Backend, b
 		return b, certain
 	}
 	return b, e.env.Exists(b.Service)
-}
-
-// plainLocation returns the location that serves a URL on this Gateway, if that only forwards it over HTTP.
-func (e *expander) plainLocation(u *url.URL) *location {
-	host := strings.ToLower(u.Hostname())
-	server := e.servers.Server(host)
-	if server == nil || u.Port() != "" || server.snippet != nil || server.clients != nil || server.passthrough {
-		return nil
-	}
-	for _, l := range e.servers.Locations(host) {
-		if e.patterns.match(l.pattern(), cmp.Or(u.Path, "/")) == nil {
-			continue
-		}
-		in := l.ingress
-		if l.kind != forwards || in.denied || in.snippet.restricts() || in.rewrite != nil || in.upstream.tls || in.upstream.http2 || in.upstream.host != "" ||
-			len(in.access) > 0 || l.broken || in.auth.checks() > 0 {
-			return nil
-		}
-		return l
-	}
-	return nil
 }

@@ -104,7 +104,7 @@ func TestCatalogDecidesTheFindingsOfAnnotations(t *testing.T) {
 		check + "auth-cache-duration=5m":                           "",
 		check + "auth-cache-key=$remote_user":                      differs,
 		check + "auth-signin=/login auth-signin-redirect-param=rd": "",
-		check + "auth-signin=/login auth-signin-redirect-param=to": differs,
+		check + "auth-signin=/login auth-signin-redirect-param=to": "",
 	} {
 		o := &networkingv1.Ingress{}
 		for entry := range strings.FieldsSeq(annotations) {

@@ -33,11 +33,12 @@ func appliedAnnotations() []settingGroup {
 		group(Converted, `proxy-cookie-path proxy-cookie-domain`, "edits cookies, with literal text and fixed variables").testedBy("backendCookies"),
 		group(Converted, `whitelist-source-range allowlist-source-range denylist-source-range`,
 			"admits or denies up to 4,096 address ranges").testedBy("addressLists"),
-		group(Converted, `satisfy`, "a request must pass all checks, so any gives a finding if there are several").testedBy("addressLists"),
+		group(Converted, `satisfy`, "with any, an allowed address, a password or the external check of the Ingress is enough").testedBy("anyCheck"),
 		group(Converted, `auth-type auth-secret auth-secret-type auth-realm`,
 			"checks basic passwords against a Secret in the Ingress's namespace").testedBy("TestAuthentication"),
 		group(Converted, `auth-url auth-signin auth-response-headers auth-snippet`, "configures the external check").testedBy("forwardAuthentication"),
-		group(Converted, `auth-method`, "configures the external check").testedBy("checkOptions"),
+		group(Converted, `auth-method auth-signin-redirect-param`, "configures the external check").testedBy("checkOptions"),
+		group(Converted, `auth-request-redirect`, "configures the external check").testedBy("checkHeaders"),
 		group(Converted, `enable-global-auth`,
 			"the value false lifts the Gateway's checks of credentials, unless they are binding").testedBy("TestPassthroughAndPolicies"),
 		group(Converted, `auth-tls-secret auth-tls-verify-client auth-tls-verify-depth auth-tls-match-cn auth-tls-pass-certificate-to-upstream`,
@@ -63,7 +64,6 @@ func appliedAnnotations() []settingGroup {
 		group(Partial, `proxy-ssl-verify=on`,
 			"a BackendTLSPolicy always verifies the certificate").testedBy("backendServerName").onlyWith("proxy-ssl-secret"),
 		group(Partial, `load-balance=round_robin`, "the number of active requests selects the endpoint, and not its latency").testedBy("balancing"),
-		group(Partial, `auth-signin-redirect-param=rd`, "the sign-in URL also has the parameter rd").testedBy("checkOptions").onlyWith("auth-signin"),
 	}
 }
 
@@ -76,12 +76,11 @@ func otherAnnotations() []settingGroup {
 		group(Differs, `session-cookie-conditional-samesite-none=false`, "old browsers also get SameSite=None").onlyWith("affinity"),
 		group(Differs, `upstream-hash-by-subset=false`, "each key selects one endpoint, and not a subset"),
 		group(Differs, `upstream-hash-by-subset-size`, "each key selects one endpoint, and not a subset").onlyWith("upstream-hash-by-subset"),
-		group(Differs, `auth-always-set-cookie=true`, checkCookies).onlyWith("auth-url"),
+		group(Partial, `auth-always-set-cookie=true`, checkCookies).testedBy("checkCookies").onlyWith("auth-url"),
 		group(Differs, `auth-cache-key auth-cache-duration`, noCheckCache).onlyWith("auth-cache-key"),
 		group(Differs, `auth-keepalive auth-keepalive-requests auth-keepalive-timeout`,
 			"the proxy decides how it reuses connections for checks").onlyWith("auth-keepalive"),
 		group(Differs, `auth-keepalive-share-vars=false`, "a check shares no variables with its request").onlyWith("auth-keepalive"),
-		group(Differs, `auth-request-redirect=$request_uri`, fixedCheckRedirect),
 		group(Differs, `connection-proxy-header`, "the backend gets the header Connection only for an upgrade"),
 		group(Differs, `custom-headers`, "the headers are not set; set them with more_set_headers in a configuration-snippet"),
 		group(Differs, `enable-access-log=true`, "the MeshConfig decides whether requests are logged"),
@@ -98,7 +97,7 @@ func otherAnnotations() []settingGroup {
 		group(Differs, `ssl-prefer-server-ciphers`, fixedCiphers),
 
 		group(Unsupported, `enable-modsecurity=false enable-owasp-core-rules=false modsecurity-snippet=off`, noFirewall),
-		group(Unsupported, `auth-proxy-set-headers`, "the check cannot have further headers").onlyWith("auth-url"),
+		group(Unsupported, `auth-proxy-set-headers`, "the ConfigMap is not read; set its headers in auth-snippet").onlyWith("auth-url"),
 
 		group(Unnoticed, `enable-rewrite-log modsecurity-transaction-id`, "concerns only the error log of nginx and the log of ModSecurity"),
 	}

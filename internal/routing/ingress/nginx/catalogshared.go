@@ -2,11 +2,10 @@ package nginx
 
 // Explanations that both an annotation and a key of another name have.
 const (
-	checkCookies       = "the cookies of the check reach the client whatever the status"
-	fixedCheckRedirect = "the header X-Auth-Request-Redirect always holds the request's path"
-	fixedCiphers       = "the Gateway has fixed cipher suites, all with forward secrecy"
-	noCheckCache       = "results are not cached, so the service gets a check for every request"
-	noFirewall         = "Aether has no web application firewall"
+	checkCookies = "the cookies of the check also accompany the error responses of the backend"
+	fixedCiphers = "the Gateway has fixed cipher suites, all with forward secrecy"
+	noCheckCache = "results are not cached, so the service gets a check for every request"
+	noFirewall   = "Aether has no web application firewall"
 )
 
 // sharedSettings returns the settings that are both an annotation and a key, and that only the catalog knows.

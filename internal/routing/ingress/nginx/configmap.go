@@ -65,7 +65,7 @@ type configReader struct {
 func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigMap, error)) *Settings {
 	r := &configReader{data: data, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
-	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.checkKeys} {
+	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.exemptions, r.checkKeys} {
 		step()
 	}
 	if slices.ContainsFunc(r.Findings, func(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }) {
@@ -430,7 +430,7 @@ func (r *configReader) compression() {
 func (r *configReader) globalAuth() {
 	const name = "global-auth-url"
 	annotations := map[string]string{}
-	for _, short := range []string{"auth-url", "auth-method", "auth-signin", "auth-signin-redirect-param", "auth-response-headers", "auth-snippet"} {
+	for _, short := range []string{"auth-url", "auth-method", "auth-signin", "auth-signin-redirect-param", "auth-response-headers", "auth-snippet", "auth-request-redirect"} {
 		annotations[short] = r.text("global-" + short)
 	}
 	if annotations["auth-url"] == "" {

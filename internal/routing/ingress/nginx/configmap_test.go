@@ -48,6 +48,8 @@ func TestConfigMapReportsKeysThatAreNotConverted(t *testing.T) {
 		{"block-cidrs", "office", report.ReasonUnsupportedSetting},
 		{"block-user-agents", "~a(?=b)", report.ReasonUnsupportedSetting},
 		{"proxy-set-headers", "edge/missing", report.ReasonUnsupportedSetting},
+		{"no-auth-locations", "", report.ReasonBehaviorDiffers},
+		{"no-auth-locations", "/ping/", report.ReasonBehaviorDiffers},
 		{"global-auth-url", "https://$host/check", report.ReasonUnsupportedSetting},
 	} {
 		s, got := readConfigKey(c[0], c[1]), ""
@@ -176,8 +178,11 @@ func TestEachConvertedKeyHasAnEffect(t *testing.T) {
 		"global-auth-url":                   {"http://sso.auth.svc/", `"name":"sso","namespace":"auth"`, nil},
 		"global-auth-method":                {"POST", `"method":"POST"`, check},
 		"global-auth-response-headers":      {"X-User", `"identityHeaders":["x-user"]`, check},
-		"global-auth-signin":                {"/start", `"signInURL":"/start"`, check},
+		"global-auth-signin":                {"/start", `"signInURL":"/start?rd=`, check},
 		"global-auth-signin-redirect-param": {"back", "/login?back=", check},
+		"global-auth-request-redirect":      {"/back", `"name":"x-auth-request-redirect","value":"/back"`, check},
+		"no-auth-locations":                 {"/ping, x, /up", `"noAuthPaths":["/ping","/up"]`, nil},
+		"no-tls-redirect-locations":         {"/ping", `"noTLSRedirectPaths":["/ping"]`, nil},
 		"global-auth-snippet":               {"deny all;", ClosingDirective, check},
 	} {
 		before, after := settingsJSON(t, c.beside), settingsJSON(t, put(maps.Clone(c.beside), name, c.value))

@@ -79,9 +79,10 @@ func responseDifferences() []Difference {
 func settingDifferences() []Difference {
 	return []Difference{
 		{
-			"External checks", "their cookies accompany only a success or a redirect, and an unreachable service gives 500",
-			"their cookies always reach the client, and an unreachable service gives 503", "authpolicy.md#external-authorization",
+			"Cookies of a successful external check", "accompany only a success or a redirect by default",
+			"accompany every response of the backend", "authpolicy.md#external-authorization",
 		},
+		{"The check of `global-auth-url`", "a denial has only its status, and a failure gives 500", "the client gets the service's denial, and a failure gives 503", ""},
 		{
 			"Affinity cookies", "hold a hash, and sessions can move to new endpoints",
 			"hold the endpoint's address, so sessions move once at the switch; they have `SameSite=Lax` by default, and `Secure` over HTTPS", "sessions.md",

@@ -19,7 +19,7 @@ import (
 
 // serve ends a branch at its location's backend, for the clients that the rules admit.
 func (x *run) serve(s state, access []accessRule) {
-	filter, admitsAny := clientFilter(access)
+	filter, admitsAny := s.at.clientFilter(access)
 	if !admitsAny {
 		x.emit(s, x.direct(s, 403, ""))
 		return
@@ -65,9 +65,11 @@ func (x *run) policies(in *Ingress) expansion.Policies {
 // authenticate adds the checks of a location to its rule.
 func (x *run) authenticate(s state, r *expansion.Rule, filter *configv1.ClientIPFilter) (err error) {
 	in, spec := s.at.ingress, &configv1.AuthPolicySpec{ClientIP: filter}
-	r.Public = s.at.isChallenge() || in.auth != nil && in.auth.noGlobal && s.at.kind != fromSnippet
+	r.Public = s.at.skipsAuthentication() || in.auth != nil && in.auth.noGlobal && s.at.kind != fromSnippet
 	if s.at.authenticates() {
 		spec.Basic, r.Options.UserPerEntry = in.auth.basic, in.auth.userPerEntry
+		r.Options.LenientUsers, r.Options.DenialCookies = true, in.auth.alwaysSetCookie
+		spec.Satisfy = in.auth.satisfy
 		if in.auth.external != nil {
 			if spec.External, err = x.externalCheck(in, x.site.Host); hostVariable.MatchString(string(in.auth.external.URL)) {
 				r.Variant = x.site.Host

@@ -20,6 +20,20 @@ func isIdentityHeader(name string) bool {
 	return plainHeader.MatchString(name) && !proxyHeader.MatchString(name)
 }
 
+// takesHeader reports whether the backend gets a header from an external check.
+func takesHeader(check *configv1.ExternalAuth, name string) bool {
+	return name == "cookie" && check.ReplaceCookies || slices.Contains(check.IdentityHeaders, configv1.AuthIdentityHeader(name))
+}
+
+// takeHeader gives the backend a header from an external check, in place of the client's.
+func takeHeader(check *configv1.ExternalAuth, name string) {
+	if name == "cookie" {
+		check.ReplaceCookies = true
+	} else if !takesHeader(check, name) {
+		check.IdentityHeaders = append(check.IdentityHeaders, configv1.AuthIdentityHeader(name))
+	}
+}
+
 // readIdentity reads auth_request_set, which copies a header from the response to the external check.
 func (b *block) readIdentity(args []string, in context) error {
 	name := variableName(args[0])
@@ -53,10 +67,11 @@ func (r *reader) identityVariables(check *configv1.ExternalAuth) (used map[strin
 			continue
 		}
 		source := all[name]
-		if used = put(used, name, source); check == nil || source == setCookie || slices.Contains(check.IdentityHeaders, configv1.AuthIdentityHeader(source)) {
+		used = put(used, name, source)
+		if check == nil || source == setCookie || takesHeader(check, source) {
 			continue
 		}
-		check.IdentityHeaders = append(check.IdentityHeaders, configv1.AuthIdentityHeader(source))
+		takeHeader(check, source)
 		if !slices.ContainsFunc(b.proxied, func(h header) bool { return h.name == source }) {
 			r.report(report.ReasonBehaviorDiffers, "configuration-snippet", "the backend also gets the header %s, which $%s comes from", source, name)
 		}

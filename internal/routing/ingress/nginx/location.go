@@ -121,14 +121,14 @@ func (l *location) directives() *block {
 	return l.ingress.snippet
 }
 
-// isChallenge reports whether the location serves ACME challenges, which skip redirects and authentication.
+// isChallenge reports whether the location serves ACME challenges.
 func (l *location) isChallenge() bool {
 	return l.kind == forwards && strings.HasPrefix(l.text, strings.TrimSuffix(hcm.ChallengePath, "/"))
 }
 
 // authenticates reports whether the authentication annotations of the Ingress apply to the location.
 func (l *location) authenticates() bool {
-	return l.ingress.auth != nil && !l.isChallenge() && l.kind != fromSnippet
+	return l.ingress.auth != nil && !l.skipsAuthentication() && l.kind != fromSnippet
 }
 
 // The last element of a rank orders the locations that an HTTPRoute would consider equal.

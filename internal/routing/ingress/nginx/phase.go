@@ -151,7 +151,7 @@ func (x *run) runLocation(s state, list []statement) {
 		switch {
 		case s.changed:
 			x.search(s)
-		case in.toHTTPS.applies(x.server) && l.kind != fromSnippet && !l.isChallenge():
+		case in.toHTTPS.applies(x.server) && l.kind != fromSnippet && !l.skipsHTTPSRedirect():
 			x.redirectToHTTPS(s, in.toHTTPS.keepSlash, x.admit)
 		default:
 			x.admit(s)

@@ -45,11 +45,12 @@ func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
 		Key: object.Key{Kind: object.AuthPolicy, Namespace: o.GetNamespace(), Name: o.GetName()}, Prefix: env.Name(""), Binding: spec.Binding,
 		Authentication: auth.Authentication{Basic: c.basic(spec.Basic), Token: c.token(spec.JWT), Login: c.login(spec.OIDC)},
 		External:       c.external(spec.External),
+		SatisfyAny:     spec.Satisfy == configv1.AuthSatisfyAny,
 	}
 	if spec.ClientIP != nil {
 		model.Allow, model.Deny = c.ranges("spec.clientIP.allow", spec.ClientIP.Allow), c.ranges("spec.clientIP.deny", spec.ClientIP.Deny)
 	}
-	effect := routepolicy.Effect{Endpoints: loginPaths(model.Login), Warnings: c.warnings}
+	effect := routepolicy.Effect{Endpoints: loginPaths(model.Login), Warnings: c.warnings, Alternatives: model.HasAlternatives()}
 	if len(c.invalid)+len(c.refs) == 0 {
 		var err error
 		if effect.Chains, effect.Resources, err = model.Encode(); err != nil {
@@ -101,8 +102,12 @@ func (c *compiler) basic(spec *configv1.BasicAuth) *auth.Basic {
 		out.UserHeader = c.identityHeader("spec.basic.userHeader", spec.UserHeader)
 	}
 	const path = "spec.basic.secretRef"
+	read := htpasswd.Parse
+	if c.env.Options().LenientUsers {
+		read = htpasswd.ParseLenient
+	}
 	parse := func(value []byte) (err error) {
-		out.Users, err = htpasswd.Parse(value)
+		out.Users, err = read(value)
 		return err
 	}
 	if c.env.Options().UserPerEntry {

@@ -32,7 +32,7 @@ func Kind() routepolicy.Kind {
 		Compile:    compile,
 
 		Group:          []string{"basic", "jwt", "oidc"},
-		Options:        []string{"public"},
+		Options:        []string{"public", "satisfy"},
 		BeforeRedirect: []string{"clientIP"},
 	}
 }

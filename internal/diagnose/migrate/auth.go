@@ -1,0 +1,36 @@
+package migrate
+
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/htpasswd"
+	"aether.io/aether/internal/model/object"
+)
+
+// checkPasswordFile reports a password file in the input that an Ingress accepts, and an AuthPolicy does not.
+func (m *migration) checkPasswordFile(r *rule) {
+	k := object.Key{Kind: object.Secret, Namespace: r.Owner.Namespace, Name: string(deref(r.Auth.Basic).SecretRef.Name)}
+	secret, exists := m.objects[k].(*corev1.Secret)
+	if !exists {
+		return
+	}
+	file, has := secret.Data[configv1.BasicAuthKey]
+	if !has {
+		file = secret.Data[configv1.BasicAuthAlternateKey]
+	}
+	if _, err := htpasswd.ParseLenient(file); err != nil || len(file) == 0 { // the Ingress has its own finding
+		return
+	}
+	if _, err := htpasswd.Parse(file); err != nil {
+		r.site.ingress.note(Error, r.Fields["basic"], "an AuthPolicy rejects the password file in Secret %s (%v); correct it, or requests get 500", k.Name, err)
+	}
+}
+
+// requireAllChecks keeps a copy of the Gateway's address list from becoming an alternative to credentials.
+func (r *rule) requireAllChecks(spec *configv1.AuthPolicySpec) {
+	if spec.Satisfy == configv1.AuthSatisfyAny && spec.Basic != nil && spec.External != nil {
+		r.site.ingress.note(Warning, annotations, "a request needs both the password and the external check; make the Gateway's address list binding to keep satisfy: any")
+	}
+	spec.Satisfy = ""
+}

@@ -1,0 +1,46 @@
+package migrate
+
+import "testing"
+
+func TestLockedUsersAreReported(t *testing.T) {
+	input := oneIngress("web", map[string]string{"auth-type": "basic", "auth-secret": "users"}, "/") + `---
+{apiVersion: v1, kind: Secret, metadata: {name: users, namespace: shop}, stringData: {auth: "ann:"}}`
+	_, got := convert(t, config(t), input)
+	expect(t, got, []string{"rejects the password file in Secret users (line 1"}, nil)
+}
+
+func TestGlobalCheckWithExemptionsAndAlternatives(t *testing.T) {
+	input := oneIngress("web", map[string]string{"satisfy": "any", "allowlist-source-range": "192.0.2.0/24"}, "/shop") + oneIngress("ping", nil, "/ping") + `---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: ingress-nginx-controller, namespace: ingress-nginx}
+data: {global-auth-url: "http://sso.auth.svc/", no-auth-locations: /ping, no-tls-redirect-locations: /ping}`
+	_, got := convert(t, config(t), input)
+	expect(t, got, []string{"noAuthPaths:", "noTLSRedirectPaths:", "public: true", "must pass global-auth-url as well"}, []string{"satisfy: Any"})
+}
+
+func TestCopiedAddressListIsNoAlternative(t *testing.T) {
+	annotations := map[string]string{"satisfy": "any", "enable-global-auth": "false", "auth-type": "basic", "auth-secret": "users"}
+	input := oneIngress("web", annotations, "/") + `---
+apiVersion: config.aether.io/v1
+kind: AuthPolicy
+metadata: {name: staff, namespace: aether-system}
+spec:
+  targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: web}]
+  clientIP: {allow: [192.0.2.0/24]}
+  basic: {secretRef: {name: staff}}
+---
+apiVersion: networking.k8s.io/v1
+kind: IngressClass
+metadata: {name: nginx}
+spec:
+  controller: config.aether.io/ingress-controller
+  parameters: {apiGroup: config.aether.io, kind: IngressParameters, scope: Namespace, namespace: aether-system, name: web}
+---
+apiVersion: config.aether.io/v1
+kind: IngressParameters
+metadata: {name: web, namespace: aether-system}
+spec: {gatewayRef: {name: web}, dialect: IngressNginx}`
+	_, got := convert(t, config(t), input)
+	expect(t, got, []string{"192.0.2.0/24"}, []string{"satisfy: Any"})
+}
