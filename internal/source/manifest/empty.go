@@ -45,7 +45,7 @@ func (k kind) mayBeNull(field string) bool {
 	switch name {
 	case "public", "realm", "scopes", "redirectPath", "logoutPath", "clientAuthentication", "forwardAccessToken", "timeoutMilliseconds",
 		"endSessionEndpoint", "postLogoutURL", "cookieDomain", "preserveAuthorization", "allowPreflights", "allowAny2xx", "signInURL", "listFormat",
-		"body", "contentType", "selector", "values", "group", "kind":
+		"satisfy", "signInParameter", "body", "contentType", "selector", "values", "group", "kind":
 		return true
 	}
 	return k.SelectsPods() && field == "spec.allow" // the policy then allows nothing

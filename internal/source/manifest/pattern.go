@@ -65,6 +65,8 @@ func describePattern(pattern string) string {
 		{`^/[-A-Za-z0-9._~/]*(\?[!$-~]*)?$`, path + ", with an optional query"},
 		{`^/[!"$-~]*$`, "an ASCII path that starts with /, without spaces or #"},
 		{`^/[!-:<-~]*$`, "an ASCII path that starts with /, without spaces or semicolons"},
+		{`^/`, "a path that starts with /"},
+		{`^[!-~]+$`, "ASCII text without spaces"},
 		{`^[!$-~]+$`, "ASCII text without spaces, double quotes or #"},
 		{`^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$`, "a URL that starts with https:// or http://, without a user name, spaces or #"},
 		{`^(([^:/?#]+):)(//([^/?#]*))([^?#]*)(\?([^#]*))?(#(.*))?`, "a URI with a scheme, such as spiffe://example.com/shop"},
