@@ -38,7 +38,7 @@ func (b *builder) addAlternatives() {
 		mutable = append(mutable, p.External.MutableHeaders()...)
 		timeout += p.External.Timeout
 	}
-	name := b.publishCheck(Check{Authentication: p.Authentication, External: p.External, Alternatives: &Alternatives{Allow: p.Allow, Deny: p.Deny}})
-	ask := []wire.Message{serviceFilter(name, timeout, mutable)}
+	check := Check{Authentication: p.Authentication, External: p.External, Alternatives: &Alternatives{Allow: p.Allow, Deny: p.Deny}}
+	ask := []wire.Message{b.ask(check, timeout, mutable)}
 	b.add(stage.Authorize, ask, ask)
 }

@@ -78,7 +78,7 @@ func (b *builder) delegateAuthentication() filters {
 
 // delegateExternal returns the filter that makes the auth service ask an authorization service.
 func (b *builder) delegateExternal(e *External) *extauthzv3.ExtAuthz {
-	return serviceFilter(b.publishCheck(Check{External: e}), e.Timeout+time.Second, e.MutableHeaders())
+	return b.ask(Check{External: e}, e.Timeout+time.Second, e.MutableHeaders())
 }
 
 func serviceFilter(check string, timeout time.Duration, mutable []string) *extauthzv3.ExtAuthz {

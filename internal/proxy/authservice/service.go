@@ -6,6 +6,7 @@
 package authservice
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,7 +111,8 @@ func (s *Service) Run(ctx context.Context) (err error) {
 
 // Check decides about one request.
 func (s *Service) Check(ctx context.Context, in *authv3.CheckRequest) (*authv3.CheckResponse, error) {
-	name := strings.Join(metadata.ValueFromIncomingContext(ctx, auth.CheckKey), "")
+	value := func(key string) string { return strings.Join(metadata.ValueFromIncomingContext(ctx, key), "") }
+	name := cmp.Or(value(auth.NewerCheckKey), value(auth.CheckKey))
 	a := s.answer(ctx, name, in)
 	s.results.WithLabelValues(a.result()).Inc()
 	return a.encode(name), nil

@@ -1,0 +1,44 @@
+//go:build component && long
+
+package compat_test
+
+import (
+	"net"
+	"net/http"
+	"syscall"
+	"testing"
+
+	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
+	"aether.io/aether/test/framework/wait"
+)
+
+// The release ignored these annotations. Its proxy must keep serving their Ingresses under a newer controller.
+func TestLongReleasedProxyKeepsServingIngresses(t *testing.T) {
+	bin, s := t.TempDir(), newStandalone(t)
+	install(t, bin, released(t, build.LatestRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
+	s.config.Envoy = programs.Envoy(t)
+	in := s.start(t, bin)
+	const check, local = "auth-url=http://shop.default.svc.cluster.local/", "whitelist-source-range=127.0.0.0/8"
+	const users = "---\n{apiVersion: v1, kind: Secret, metadata: {name: users}, stringData: {auth: 'ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g='}}\n"
+	must.Get(in.Write("ingresses.yaml", ingressClass+users+
+		fixture.Ingress("password", "/", "satisfy=any", local, "auth-type=basic", "auth-secret=users")+
+		fixture.Ingress("any", "/", "satisfy=any", local, check)+
+		fixture.Ingress("check", "/", check, "auth-always-set-cookie=true", "auth-request-redirect=/back")+
+		fixture.Ingress("limited", "/", "limit-connections=5", "proxy-connect-timeout=9", "custom-http-errors=404")))(t)
+	s.awaitRoutes(t, "any", "check", "limited")
+
+	install(t, bin, programs.Dir(t), "aether-controller")
+	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
+	wait.Until(t, "the released controller exits", func() bool { return !instance.Alive(old) }, patiently)
+	s.addRoute(t, in, "after-upgrade")
+	must.NoError(t, s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, "any", "check", "limited"))
+	conn := must.Get(net.Dial("tcp", s.httpAddress()))(t)
+	defer conn.Close()
+	if got := status(t, conn, "password.example.com"); got != http.StatusUnauthorized {
+		t.Errorf("a request without a password got %d, want 401 as in the release", got)
+	}
+}
