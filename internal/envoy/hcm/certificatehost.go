@@ -108,9 +108,6 @@ func (c Certificates) hostGuard(p *wire.Packer) wire.Message {
 		return onlyIf(p, &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: own}}, hostFilter, script)
 	case len(refused) == 0:
 		return nil
-	case len(refused) == 1:
-		return onlyIf(p, refused[0], hostFilter, script)
 	}
-	list := &matchv3.Matcher_MatcherList_Predicate_PredicateList{Predicate: refused}
-	return onlyIf(p, &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_OrMatcher{OrMatcher: list}}, hostFilter, script)
+	return onlyIf(p, wire.AnyOf(refused...), hostFilter, script)
 }

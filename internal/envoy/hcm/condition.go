@@ -38,11 +38,11 @@ func headerPredicate(p *wire.Packer, name, header string, value *matchv3.StringM
 	}}
 }
 
-// methodIn matches requests that have one of two or more methods.
+// methodIn matches requests that have one of the methods.
 func methodIn(p *wire.Packer, methods ...string) *predicate {
-	list := &matchv3.Matcher_MatcherList_Predicate_PredicateList{}
+	var list []*predicate
 	for _, method := range methods {
-		list.Predicate = append(list.Predicate, pseudoHeader(p, "method", &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: method}}))
+		list = append(list, pseudoHeader(p, "method", &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: method}}))
 	}
-	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_OrMatcher{OrMatcher: list}}
+	return wire.AnyOf(list...)
 }
