@@ -25,6 +25,24 @@ const (
 	TLS13 TLSVersion = "1.3"
 )
 
+// CipherSuite is the OpenSSL name of a cipher suite for TLS 1.2.
+//
+// +kubebuilder:validation:Enum=ECDHE-ECDSA-AES128-GCM-SHA256;ECDHE-RSA-AES128-GCM-SHA256;ECDHE-ECDSA-AES256-GCM-SHA384;ECDHE-RSA-AES256-GCM-SHA384;ECDHE-ECDSA-CHACHA20-POLY1305;ECDHE-RSA-CHACHA20-POLY1305;ECDHE-ECDSA-AES128-SHA;ECDHE-RSA-AES128-SHA;ECDHE-ECDSA-AES256-SHA;ECDHE-RSA-AES256-SHA;AES128-GCM-SHA256;AES256-GCM-SHA384;AES128-SHA;AES256-SHA
+type CipherSuite string
+
+// CipherSuites returns the values of CipherSuite.
+func CipherSuites() []CipherSuite {
+	return []CipherSuite{
+		"ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-RSA-AES128-GCM-SHA256",
+		"ECDHE-ECDSA-AES256-GCM-SHA384", "ECDHE-RSA-AES256-GCM-SHA384",
+		"ECDHE-ECDSA-CHACHA20-POLY1305", "ECDHE-RSA-CHACHA20-POLY1305",
+		"ECDHE-ECDSA-AES128-SHA", "ECDHE-RSA-AES128-SHA",
+		"ECDHE-ECDSA-AES256-SHA", "ECDHE-RSA-AES256-SHA",
+		"AES128-GCM-SHA256", "AES256-GCM-SHA384",
+		"AES128-SHA", "AES256-SHA",
+	}
+}
+
 // CIDR is a range of IPv4 or IPv6 addresses.
 //
 // +kubebuilder:validation:Format=cidr
@@ -83,6 +101,11 @@ type ClientPolicy struct {
 	// +kubebuilder:validation:items:XValidation:rule="!self.matches('^(?i)(h2c?|http|tls|connect(-udp)?)(/.*)?$')",message="an upgrade to HTTP, TLS or CONNECT would let clients bypass routes"
 	Upgrades []string `json:"upgrades,omitempty"`
 
+	// Whether all routes also forward upgrades that clients.upgrades does not list, as nginx does. Protocols that
+	// would bypass routes stay excluded. Default false.
+	// +optional
+	AllowAnyUpgrade *bool `json:"allowAnyUpgrade,omitempty"`
+
 	// Seconds after which a connection without requests is closed. 0 disables the timeout. Default
 	// 3600.
 	// +optional
@@ -121,6 +144,7 @@ type ClientPolicy struct {
 // TrustedProxies identifies the HTTP proxies in front of a Gateway.
 //
 // +kubebuilder:object:generate=true
+// +kubebuilder:validation:XValidation:rule="!(has(self.addressOnly) && self.addressOnly && has(self.replaceHost) && self.replaceHost)",message="replaceHost needs X-Forwarded-Host, which addressOnly discards; remove one of them"
 type TrustedProxies struct {
 	// Address ranges of the proxies. An empty list trusts no peer. The client address is the last entry of
 	// X-Forwarded-For outside these ranges, unless addressHeader or clients.trustedHops selects it.
@@ -133,6 +157,15 @@ type TrustedProxies struct {
 	// precedence over clients.trustedHops. Leave it unset to use X-Forwarded-For.
 	// +optional
 	AddressHeader ClientHeaderName `json:"addressHeader,omitempty"`
+
+	// Discards the X-Forwarded-Host, X-Forwarded-Port and X-Forwarded-Proto of the proxies. Default false.
+	// +optional
+	AddressOnly bool `json:"addressOnly,omitempty"`
+
+	// Makes Ingresses with the dialect IngressNginx use X-Forwarded-Host as the backend's Host, and in the redirect to
+	// HTTPS. All routes get only the first entry of that header. The proxies must replace a client's value. Default false.
+	// +optional
+	ReplaceHost bool `json:"replaceHost,omitempty"`
 }
 
 // ClientHeaderName is the name of a request header that describes the client, in any case.
@@ -180,6 +213,11 @@ type ProxyProtocol struct {
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=64
 	TrustedCIDRs []CIDR `json:"trustedCIDRs,omitempty"`
+
+	// Whether the destination port of a trusted PROXY header becomes X-Forwarded-Port. Port 443 then also sets
+	// X-Forwarded-Proto to https, for a load balancer that terminates TLS. Default false.
+	// +optional
+	UseDestinationPort *bool `json:"useDestinationPort,omitempty"`
 }
 
 // ClientTLS holds the TLS requirements for clients.
@@ -189,6 +227,13 @@ type ClientTLS struct {
 	// Minimum TLS version that clients must use. Default 1.2.
 	// +optional
 	MinVersion *TLSVersion `json:"minVersion,omitempty"`
+
+	// Cipher suites for TLS 1.2, in order of preference. One must fit the key type of each certificate. The suites of
+	// TLS 1.3 are fixed. If empty or unset, the ECDHE suites with AES-GCM or ChaCha20 apply.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	CipherSuites []CipherSuite `json:"cipherSuites,omitempty"`
 
 	// Client certificate verification by hostname, on all ports. For its hostname, an entry replaces the
 	// Gateway's spec.tls.frontend. Default none.
@@ -210,18 +255,22 @@ type ClientTLS struct {
 func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
 	cp, gp := orZero(c.ProxyProtocol), orZero(g.ProxyProtocol)
 	ct, gt := orZero(c.TLS), orZero(g.TLS)
-	trusted := listOf(gp.TrustedCIDRs, cp.TrustedCIDRs)
 	keepalive := effectiveKeepalive(orZero(c.TCPKeepalive), orZero(g.TCPKeepalive))
 	if c.TCPKeepalive == nil && g.TCPKeepalive == nil {
 		keepalive.IdleSeconds = new(int32) // Envoy cannot enable keepalive on an open port: ADR 0043
 	}
 	return &ClientPolicy{
-		TrustedHops:     pick(0, g.TrustedHops, c.TrustedHops),
-		TrustedProxies:  cmp.Or(g.TrustedProxies, c.TrustedProxies),
-		ProxyProtocol:   &ProxyProtocol{Mode: pick(DefaultProxyProtocol, gp.Mode, cp.Mode), TrustedCIDRs: trusted},
+		TrustedHops:    pick(0, g.TrustedHops, c.TrustedHops),
+		TrustedProxies: cmp.Or(g.TrustedProxies, c.TrustedProxies),
+		ProxyProtocol: &ProxyProtocol{
+			Mode:               pick(DefaultProxyProtocol, gp.Mode, cp.Mode),
+			TrustedCIDRs:       listOf(gp.TrustedCIDRs, cp.TrustedCIDRs),
+			UseDestinationPort: pick(false, gp.UseDestinationPort, cp.UseDestinationPort),
+		},
 		ConnectionLimit: pick(0, g.ConnectionLimit, c.ConnectionLimit),
 		TLS: &ClientTLS{
 			MinVersion:               pick(DefaultTLSMinVersion, gt.MinVersion, ct.MinVersion),
+			CipherSuites:             listOf(gt.CipherSuites, ct.CipherSuites),
 			ClientCertificates:       listOf(gt.ClientCertificates, ct.ClientCertificates),
 			ClientCertificateHeaders: listOf(gt.ClientCertificateHeaders, ct.ClientCertificateHeaders),
 		},
@@ -229,6 +278,7 @@ func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
 		HeadersWithUnderscores:   pick(UnderscoresDrop, g.HeadersWithUnderscores, c.HeadersWithUnderscores),
 		MaxHeadersKiB:            pick(60, g.MaxHeadersKiB, c.MaxHeadersKiB),
 		Upgrades:                 listOf(g.Upgrades, c.Upgrades),
+		AllowAnyUpgrade:          pick(false, g.AllowAnyUpgrade, c.AllowAnyUpgrade),
 		IdleTimeoutSeconds:       pick(3600, g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		StreamIdleTimeoutSeconds: pick(300, g.StreamIdleTimeoutSeconds, c.StreamIdleTimeoutSeconds),
 		UDPIdleTimeoutSeconds:    pick(30, g.UDPIdleTimeoutSeconds, c.UDPIdleTimeoutSeconds),

@@ -28,7 +28,8 @@ service: {type: LoadBalancer, externalTrafficPolicy: Cluster, loadBalancerClass:
 dedicated: {replicas: 2, podTemplate: {}}
 clients:
   trustedHops: 0
-  proxyProtocol: {mode: "Off"}
+  proxyProtocol: {mode: "Off", useDestinationPort: false}
+  allowAnyUpgrade: false
   connectionLimit: 0
   tls: {minVersion: "1.2"}
   headersWithUnderscores: Drop

@@ -531,6 +531,11 @@ func (in *ClientPolicy) DeepCopyInto(out *ClientPolicy) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.AllowAnyUpgrade != nil {
+		in, out := &in.AllowAnyUpgrade, &out.AllowAnyUpgrade
+		*out = new(bool)
+		**out = **in
+	}
 	if in.IdleTimeoutSeconds != nil {
 		in, out := &in.IdleTimeoutSeconds, &out.IdleTimeoutSeconds
 		*out = new(int32)
@@ -580,6 +585,11 @@ func (in *ClientTLS) DeepCopyInto(out *ClientTLS) {
 		in, out := &in.MinVersion, &out.MinVersion
 		*out = new(TLSVersion)
 		**out = **in
+	}
+	if in.CipherSuites != nil {
+		in, out := &in.CipherSuites, &out.CipherSuites
+		*out = make([]CipherSuite, len(*in))
+		copy(*out, *in)
 	}
 	if in.ClientCertificates != nil {
 		in, out := &in.ClientCertificates, &out.ClientCertificates
@@ -1757,6 +1767,11 @@ func (in *ProxyProtocol) DeepCopyInto(out *ProxyProtocol) {
 		in, out := &in.TrustedCIDRs, &out.TrustedCIDRs
 		*out = make([]CIDR, len(*in))
 		copy(*out, *in)
+	}
+	if in.UseDestinationPort != nil {
+		in, out := &in.UseDestinationPort, &out.UseDestinationPort
+		*out = new(bool)
+		**out = **in
 	}
 }
 

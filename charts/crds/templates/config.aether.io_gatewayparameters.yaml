@@ -199,6 +199,11 @@ spec:
               clients:
                 description: Settings for client connections.
                 properties:
+                  allowAnyUpgrade:
+                    description: |-
+                      Whether all routes also forward upgrades that clients.upgrades does not list, as nginx does. Protocols that
+                      would bypass routes stay excluded. Default false.
+                    type: boolean
                   connectionLimit:
                     description: |-
                       Maximum number of concurrent connections per listener on each proxy. 0 means no limit. Default
@@ -283,6 +288,11 @@ spec:
                         maxItems: 64
                         type: array
                         x-kubernetes-list-type: set
+                      useDestinationPort:
+                        description: |-
+                          Whether the destination port of a trusted PROXY header becomes X-Forwarded-Port. Port 443 then also sets
+                          X-Forwarded-Proto to https, for a load balancer that terminates TLS. Default false.
+                        type: boolean
                     type: object
                   streamIdleTimeoutSeconds:
                     description: |-
@@ -321,6 +331,32 @@ spec:
                   tls:
                     description: TLS settings for listeners that terminate TLS.
                     properties:
+                      cipherSuites:
+                        description: |-
+                          Cipher suites for TLS 1.2, in order of preference. One must fit the key type of each certificate. The suites of
+                          TLS 1.3 are fixed. If empty or unset, the ECDHE suites with AES-GCM or ChaCha20 apply.
+                        items:
+                          description: CipherSuite is the OpenSSL name of a cipher
+                            suite for TLS 1.2.
+                          enum:
+                          - ECDHE-ECDSA-AES128-GCM-SHA256
+                          - ECDHE-RSA-AES128-GCM-SHA256
+                          - ECDHE-ECDSA-AES256-GCM-SHA384
+                          - ECDHE-RSA-AES256-GCM-SHA384
+                          - ECDHE-ECDSA-CHACHA20-POLY1305
+                          - ECDHE-RSA-CHACHA20-POLY1305
+                          - ECDHE-ECDSA-AES128-SHA
+                          - ECDHE-RSA-AES128-SHA
+                          - ECDHE-ECDSA-AES256-SHA
+                          - ECDHE-RSA-AES256-SHA
+                          - AES128-GCM-SHA256
+                          - AES256-GCM-SHA384
+                          - AES128-SHA
+                          - AES256-SHA
+                          type: string
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-type: atomic
                       clientCertificateHeaders:
                         description: |-
                           Request headers that describe the client's certificate to backends. They also apply with the Gateway's
@@ -458,6 +494,10 @@ spec:
                         - message: the proxy manages this header itself; choose another
                             name or remove the setting
                           rule: '!self.matches(''^(?i)(host|(proxy-)?connection|content-length|expect|keep-alive|te|trailer|transfer-encoding|upgrade|forwarded|trace(parent|state)|x-request-id|x-forwarded-(for|host|port|proto|client-cert)|x-(envoy|aether)-.*)$'')'
+                      addressOnly:
+                        description: Discards the X-Forwarded-Host, X-Forwarded-Port
+                          and X-Forwarded-Proto of the proxies. Default false.
+                        type: boolean
                       cidrs:
                         description: |-
                           Address ranges of the proxies. An empty list trusts no peer. The client address is the last entry of
@@ -470,9 +510,19 @@ spec:
                         maxItems: 256
                         type: array
                         x-kubernetes-list-type: set
+                      replaceHost:
+                        description: |-
+                          Makes Ingresses with the dialect IngressNginx use X-Forwarded-Host as the backend's Host, and in the redirect to
+                          HTTPS. All routes get only the first entry of that header. The proxies must replace a client's value. Default false.
+                        type: boolean
                     required:
                     - cidrs
                     type: object
+                    x-kubernetes-validations:
+                    - message: replaceHost needs X-Forwarded-Host, which addressOnly
+                        discards; remove one of them
+                      rule: '!(has(self.addressOnly) && self.addressOnly && has(self.replaceHost)
+                        && self.replaceHost)'
                   udpIdleTimeoutSeconds:
                     description: |-
                       Seconds after which a UDP session without datagrams in either direction ends. A change ends the

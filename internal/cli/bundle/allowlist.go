@@ -24,7 +24,7 @@ var plainFields = set(`
 	path.value protocol remove request scheme matchExpressions.values matchFields.values service wellKnownCACertificates
 	matchExpressions.key matchFields.key absoluteTimeout sessionName lifetimeType pathType paths.path scope
 
-	action additionalClasses addressHeader algorithms allow annotationPrefix audiences cidrs claim clientAuthentication
+	action additionalClasses addressHeader algorithms allow annotationPrefix audiences cidrs cipherSuites claim clientAuthentication
 	contentType contentTypes cookieDomain deny dialect domain fromCookie fromHeader header headersWithUnderscores identityHeaders
 	idle listFormat methods minVersion paths pattern per realm redirectScheme requestHeaders responseHeaders routeScopes sameSite
 	scopes serverName source strictTransportSecurity trustedCIDRs unit upgrades userHeader
