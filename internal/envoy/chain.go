@@ -29,7 +29,8 @@ type Chain struct {
 	HTTP        hcm.Settings
 	AltSvc      bool // advertise HTTP/3; requires a [QUICListener] with the same chain
 
-	MinTLS13 bool // require TLS 1.3; otherwise the minimum is TLS 1.2
+	MinTLS13 bool     // require TLS 1.3; otherwise the minimum is TLS 1.2
+	Ciphers  []string // the suites for TLS 1.2; empty selects Envoy's defaults
 	Clients  ClientCertificates
 	Groups   []CertificateGroup
 	Verified []hcm.VerifiedHost // the hosts whose requests need a connection with their own Clients

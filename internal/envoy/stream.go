@@ -24,6 +24,7 @@ type StreamChain struct {
 
 	Secrets  []string // SDS names of the certificates; empty passes TLS through
 	MinTLS13 bool
+	Ciphers  []string
 	Clients  ClientCertificates
 }
 
@@ -43,7 +44,7 @@ func (s StreamChain) name() string { return s.Table + "|" + s.Host }
 
 // termination returns the TLS settings in the form that HTTPS chains use.
 func (s StreamChain) termination() Chain {
-	return Chain{Name: s.Table, Secrets: s.Secrets, MinTLS13: s.MinTLS13, Clients: s.Clients}
+	return Chain{Name: s.Table, Secrets: s.Secrets, MinTLS13: s.MinTLS13, Ciphers: s.Ciphers, Clients: s.Clients}
 }
 
 func (s StreamChain) check() error {

@@ -10,12 +10,13 @@ import (
 
 // tlsContext configures TLS termination. Given several certificates, Envoy selects by SNI,
 // prefers ECDSA if the client supports it, and falls back to the first. Envoy's default cipher suites
-// apply, which all provide forward secrecy and authenticated encryption.
+// all provide forward secrecy and authenticated encryption.
 func (c Chain) tlsContext(alpn ...string) *tlsv3.DownstreamTlsContext {
 	common := &tlsv3.CommonTlsContext{
 		TlsParams: &tlsv3.TlsParameters{
 			TlsMinimumProtocolVersion: tlsv3.TlsParameters_TLSv1_2,
 			TlsMaximumProtocolVersion: tlsv3.TlsParameters_TLSv1_3,
+			CipherSuites:              c.Ciphers,
 		},
 		AlpnProtocols: alpn,
 	}

@@ -112,6 +112,8 @@ func explicitLocation(c route.HeaderChange, r simulate.Request) (text string) {
 			case h.Name != locationHeader:
 			case p.Kind == route.RequestHeader:
 				text += strings.Join(r.Values(p.Text), ",")
+			case p.Kind == route.ForwardedHostname:
+				text += simulate.WithoutPort(r.Authority)
 			case p.Kind == route.PathOnly:
 				text += r.Path
 			default:

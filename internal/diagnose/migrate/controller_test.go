@@ -211,9 +211,10 @@ func TestControllerSettings(t *testing.T) {
 		verdict   analyze.Verdict
 		want, not string
 	}{
-		"the defaults":               {nil, same, "keep IngressClass office", "kind: Gateway"},
+		"the defaults":               {nil, same, "keep IngressClass office", "kind: Gateway\n"},
+		"any upgrade":                {nil, same, "allowAnyUpgrade: true", "# error"},
 		"later snippets":             {nil, same, "applies those of new Ingresses", "# error"},
-		"harmless flags":             {[]edit{flags("--enable-metrics, --v, '3', --update-status=1")}, same, "- office\n", "warning: Deployment"},
+		"harmless flags":             {[]edit{flags("--enable-metrics, --v, '3', --update-status=1")}, same, "- office\n", "warning: Deployment/office/edge: spec"},
 		"a default certificate":      {[]edit{flags("--default-ssl-certificate=edge/star-cert")}, same, "certificate of Secret edge/star-cert", "# error"},
 		"a prefix":                   {[]edit{flags("--annotations-prefix=example.com"), annotated("example.com/allowlist-source-range: 10.0.0.0/8")}, same, "kind: AuthPolicy", "# error"},
 		"the default class":          {[]edit{isDefault}, same, "serveWithoutClass: true", "# error"},

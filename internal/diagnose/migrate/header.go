@@ -36,19 +36,24 @@ func (r *rule) removeDialectHeaders(c *route.HeaderChange) {
 	}
 }
 
-// noteDialectHeaders reports how the request headers change for the backends of an Ingress.
-func (s *Section) noteDialectHeaders(in *source) {
+// noteDialect reports how the request headers and the proxy's own responses change for an Ingress.
+func (s *Section) noteDialect(in *source) {
 	if !in.nginx || len(in.sites) == 0 {
 		return
 	}
 	s.note(Warning, "", "backends no longer get X-Scheme, X-Forwarded-Scheme, X-Original-Forwarded-For, X-Original-Forwarded-Host and "+
 		"X-Original-Request-ID; the routes remove these and Proxy, so that no client can supply them; read the scheme from X-Forwarded-Proto")
+	s.note(Info, "", "a failed connection to a backend answers 503 instead of 502 or 504, also for error pages")
+	s.note(Warning, "", "a load balancer's check of /healthz reaches a route without hostnames, and needs one once the IngressClass is deleted")
 	gateway := in.sites[0].VirtualHost.Table.Gateway
 	if in.http.Proxies.Header == realIP {
 		s.note(Warning, "", "backends get X-Real-IP only from the trusted proxies of Gateway %s, which must replace a client's value", gateway)
 	} else {
 		s.note(Warning, "", "backends no longer get X-Real-IP; the routes remove it, so that no client can supply it; "+
 			"read the client address from X-Forwarded-For")
+	}
+	if in.http.Proxies.ReplaceHost {
+		s.note(Warning, "", "behind the trusted proxies of Gateway %s, X-Forwarded-Host no longer replaces the backend's Host, or the host in the redirect to HTTPS", gateway)
 	}
 	if in.http.Distrust() == "" {
 		s.note(Warning, "", "behind the trusted proxies of Gateway %s, X-Forwarded-For is the whole list instead of the client address; "+

@@ -275,7 +275,7 @@ func (m *migration) general() (s Section) {
 		return s
 	}
 	for _, in := range m.sources {
-		s.noteDialectHeaders(in)
+		s.noteDialect(in)
 	}
 	for _, text := range []string{
 		"X-Forwarded-For and X-Request-ID follow the Gateway's settings",

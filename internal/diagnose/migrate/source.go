@@ -70,6 +70,9 @@ func newSource(o *networkingv1.Ingress, x route.Expansion) *source {
 	for _, s := range x.Sites {
 		in.sites = append(in.sites, &site{ExpandedSite: s, ingress: in})
 		for i := range s.Rules {
+			if s.Rules[i].Unlogged {
+				in.note(Warning, annotations, "enable-access-log is not converted, so the Gateway's MeshConfig decides whether the requests are logged")
+			}
 			if r := &s.Rules[i]; restricts(r) {
 				in.guarded[[2]string{s.Name, r.Name}] = true
 			}

@@ -68,7 +68,7 @@ func (r Request) actions(m *routev3.Route, share float64) ([]Action, error) {
 		base.Location, err = r.location(m)
 		return []Action{base}, err
 	case *routev3.Route_Route:
-		base.Authority = cmp.Or(a.Route.GetHostRewriteLiteral(), r.Authority)
+		base.Authority = cmp.Or(a.Route.GetHostRewriteLiteral(), r.joined(a.Route.GetHostRewriteHeader()), r.Authority)
 		base.Target, err = r.rewrite(m.GetMatch(), a.Route.GetPrefixRewrite(), a.Route.GetRegexRewrite())
 		return split(base, a.Route), err
 	default:

@@ -58,6 +58,7 @@ func (r Request) format(text string) (out string, err error) {
 		"%%": "%", "%PATH(NQ:PATH)%": r.Path, "%CEL(request.query)%": strings.TrimPrefix(r.Query, "?"),
 		"%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%": r.Client.String(),
 	}
+	values[hcm.ForwardedHostname] = WithoutPort(r.joined(hcm.ForwardedHost))
 	out = formatCommand.ReplaceAllStringFunc(text, func(command string) string {
 		if name, isHeader := strings.CutPrefix(command, "%REQ("); isHeader {
 			return strings.Join(r.Values(strings.TrimSuffix(name, ")%")), ",")

@@ -62,8 +62,12 @@ func Receive(c hcm.Config, in Request) Received {
 		{Name: "x-forwarded-port", Value: strconv.FormatUint(uint64(c.Port), 10)},
 		{Name: "x-forwarded-proto", Value: in.scheme()},
 	} {
-		if c.Distrust() != "" && len(out.Values(h.Name)) > 0 {
-			out.Removed[h.Name] = "the proxy replaces it " + c.Distrust()
+		distrust := c.Distrust()
+		if c.Proxies.AddressOnly && h.Name != "x-forwarded-for" {
+			distrust = "while GatewayParameters clients.trustedProxies.addressOnly is set"
+		}
+		if distrust != "" && len(out.Values(h.Name)) > 0 {
+			out.Removed[h.Name] = "the proxy replaces it " + distrust
 			out.Headers = slices.DeleteFunc(out.Headers, func(o Header) bool { return o.Name == h.Name })
 		}
 		if h.Name == "x-forwarded-for" || len(out.Values(h.Name)) == 0 {
@@ -74,6 +78,11 @@ func Receive(c hcm.Config, in Request) Received {
 		if h.Name == "x-forwarded-for" {
 			out.Headers[i].Value = c.ForwardedFor(h.Value)
 		}
+	}
+	if c.Proxies.ReplaceHost {
+		first := hcm.FirstHost(out.joined(hcm.ForwardedHost), in.Authority)
+		out.Headers = slices.DeleteFunc(out.Headers, func(h Header) bool { return h.Name == hcm.ForwardedHost })
+		out.add(Header{Name: hcm.ForwardedHost, Value: first})
 	}
 	return out
 }
@@ -116,6 +125,8 @@ func (r Request) Values(name string) []string {
 	}
 	return list
 }
+
+func (r Request) joined(name string) string { return strings.Join(r.Values(name), ",") }
 
 // Parameter returns the first value of a query parameter, without decoding it.
 func (r Request) Parameter(name string) (value string, present bool) {

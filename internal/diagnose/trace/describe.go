@@ -149,6 +149,8 @@ func rewrites(w route.Rewrite) []string {
 	var list []string
 	if w.Host != "" {
 		list = append(list, "hostname "+w.Host)
+	} else if w.ForwardedHost {
+		list = append(list, "hostname from X-Forwarded-Host")
 	}
 	switch w.Path.Kind {
 	case route.ReplacePath:

@@ -32,8 +32,16 @@ func (a *attempt) traceHTTP() error {
 	if a.refuseUnverified(received) {
 		return nil
 	}
+	protocol := strings.Join(received.Values("upgrade"), ",")
+	if settings.AnyUpgrade && len(received.Values("connection")) > 0 && !settings.AdmitsUpgrade(protocol) {
+		a.respond(403, fmt.Sprintf("an upgrade to %s could let clients bypass routes", protocol))
+		return nil
+	}
+	if settings.DestinationPort && !received.Secure {
+		a.note("a PROXY header with the destination port 443 would make the request count as HTTPS")
+	}
 	if l == nil {
-		a.respond(404, fmt.Sprintf("no listener on port %d serves the host %s", r.port, r.host))
+		a.respondUnrouted(fmt.Sprintf("no listener on port %d serves the host %s", r.port, r.host))
 		return nil
 	}
 	found := a.view.Lookup(l.Table, r.host)
@@ -44,16 +52,25 @@ func (a *attempt) traceHTTP() error {
 	a.tried, a.triedHosts = map[matchID]bool{}, map[string]bool{}
 	a.triedIngresses, a.triedFields = map[object.Key]bool{}, map[ingressField]bool{}
 	if len(found.Entries) == 0 {
-		a.respond(404, fmt.Sprintf("listener %s has no route for the host %s", l.Name, r.host))
+		a.respondUnrouted(fmt.Sprintf("listener %s has no route for the host %s", l.Name, r.host))
 		return nil
 	}
-	a.respond(404, "no rule matches the request")
+	a.respondUnrouted("no rule matches the request")
 	return a.selectRule(found.Entries, received)
 }
 
 // respond sets the only outcome to a response from the proxy.
 func (a *attempt) respond(status uint32, message string) {
 	a.Outcomes = []Outcome{{Percent: 100, Status: status, GRPCStatus: a.request.http.GRPCStatus(status), Message: message}}
+}
+
+// respondUnrouted sets the outcome of a request that no rule matches.
+func (a *attempt) respondUnrouted(why string) {
+	if a.gateway.HTTP.AnswersHealthCheck(a.request.http.Authority, a.Request.Path) {
+		a.respond(200, "the Gateway answers health checks, because it has an IngressClass with the dialect IngressNginx")
+		return
+	}
+	a.respond(404, why)
 }
 
 func (a *attempt) addNormalizationNotes(received simulate.Received) {

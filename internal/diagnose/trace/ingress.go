@@ -198,6 +198,8 @@ func (a *attempt) ingressResponse(rule selectedRule, status uint32) string {
 		return "the path has no usable backend"
 	case status == 404 && a.isImplicit(rule.Entry):
 		return "no path matches the request, and the host has no default backend"
+	case status == 200 && rule.Path == (route.PathMatch{Value: hcm.HealthPath}):
+		return "the dialect answers the health checks of unknown hosts"
 	case status == 421:
 		return "the TLS server name does not select the client certificate settings of the host"
 	}

@@ -87,6 +87,9 @@ func (t telemetry) logFilter(p *wire.Packer) *accesslogv3.AccessLogFilter {
 		failures = append(failures, t.denied)
 	}
 	sampled := t.atEnd(all(percent(AccessLogEnabled+t.key, 0), anyOf(append(failures, percent(AccessLogSuccess+t.key, 100))...)))
+	if t.nginx {
+		sampled = all(sampled, nginxLogFilter(p))
+	}
 	if t.audited != nil {
 		return anyOf(sampled, t.audited)
 	}

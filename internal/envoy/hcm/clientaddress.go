@@ -21,6 +21,9 @@ type TrustedProxies struct {
 	Restricted bool     // false leaves the decision to Config.TrustedHops
 	CIDRs      []string // the trusted peers
 	Header     string   // in lower case; holds the client address in place of X-Forwarded-For
+
+	AddressOnly bool // the host, port and scheme that the proxies report are discarded
+	ReplaceHost bool // routes may use [ForwardedHost] as the Host
 }
 
 func (t TrustedProxies) check() error {

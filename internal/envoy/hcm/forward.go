@@ -30,16 +30,10 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	// The removals come first, because some of them examine every header.
 	list := append([]*mutationv3.HeaderMutation{removePrefix(envoyHeaders)}, c.removeAliases()...)
 	list = append(list, c.saveOriginals()...)
-	action := ifAbsent
-	if c.addressSource() == fromPeer {
-		action = add // the client's values are already removed
-		list = append(list, c.removeForwardingHeaders()...)
-	}
-	list = append(list, set(ScopeHeader, c.firstKey(), overwrite), set(PolicyHeader, strconv.Itoa(stage.Revision), add),
-		set("x-forwarded-host", authority, action))
-	if c.Port != 0 {
-		list = append(list, set("x-forwarded-port", strconv.FormatUint(uint64(c.Port), 10), action))
-	}
+	list = append(list, c.removeUntrusted()...)
+	list = append(list, c.selectScope()...)
+	list = append(list, set(PolicyHeader, strconv.Itoa(stage.Revision), add))
+	list = append(list, c.setForwardedURL()...)
 	peer := "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%"
 	if c.Direct {
 		peer = "%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%"
@@ -106,6 +100,17 @@ func (s Settings) removeSpellings(name string) *mutationv3.HeaderMutation {
 		return remove(name)
 	}
 	return removeMatching(wire.String(spellings(name), true))
+}
+
+// removeUntrusted removes the forwarding headers that the peer may not supply.
+func (c Config) removeUntrusted() []*mutationv3.HeaderMutation {
+	switch {
+	case c.addressSource() == fromPeer:
+		return c.removeForwardingHeaders()
+	case c.Proxies.AddressOnly:
+		return []*mutationv3.HeaderMutation{remove(ForwardedHost), remove(forwardedPort), remove(forwardedProto)}
+	}
+	return nil
 }
 
 // removeForwardingHeaders returns mutations that remove forwarding headers, which a client could spoof.

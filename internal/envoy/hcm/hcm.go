@@ -101,6 +101,8 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 	}
 	var p wire.Packer
 	http1 := c.http1Options(&p)
+	replies := gatewayReplies()
+	replies.Mappers = append(replies.Mappers, c.nginxReplies(&p)...)
 	return &hcmv3.HttpConnectionManager{
 		CodecType:                     hcmv3.HttpConnectionManager_AUTO,
 		StatPrefix:                    statPrefix(c.Table),
@@ -113,6 +115,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		UseRemoteAddress:             wrapperspb.Bool(true),
 		SkipXffAppend:                true, // earlyMutation already appended the peer
 		InternalAddressConfig:        noInternalAddresses(),
+		ForwardProtoConfig:           c.forwardProto(),
 		NormalizePath:                wrapperspb.Bool(true),
 		MergeSlashes:                 false,
 		PathWithEscapedSlashesAction: hcmv3.HttpConnectionManager_KEEP_UNCHANGED,
@@ -126,7 +129,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		HttpProtocolOptions:       http1,
 		Http2ProtocolOptions:      c.http2Options(),
 		UpgradeConfigs:            c.upgradeConfigs(),
-		LocalReplyConfig:          gatewayReplies(),
+		LocalReplyConfig:          replies,
 	}, p.Err()
 }
 
@@ -149,6 +152,9 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	use(guardFilter, guard(&p))
 	if hosts := c.Certificates.hostGuard(&p); hosts != nil {
 		use(hostFilter, hosts)
+	}
+	if c.AnyUpgrade {
+		use(FallbackFilter, c.restoreUpgrade(&p))
 	}
 	filters = append(filters, fallbackFilters(&p)...)
 	use(trailerFilter, c.trailers())

@@ -10,7 +10,6 @@ import (
 	routerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/router/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	earlyv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/early_header_mutation/header_mutation/v3"
-	matcherv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
@@ -53,12 +52,7 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 	never := durationpb.New(0)
 	h1, h2 := MeshHTTP1(p), MeshHTTP2()
 	h1.AcceptHttp_10, h1.DefaultHostForHttp_10, h1.AllowCustomMethods = true, noHost, true
-	// After an upgrade to HTTP or TLS, the application would serve requests that Envoy never saw.
-	for _, protocol := range []string{"h2", "h2c", "http", "tls"} {
-		h1.IgnoreHttp_11Upgrade = append(h1.IgnoreHttp_11Upgrade,
-			&matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Exact{Exact: protocol}, IgnoreCase: true},
-			&matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: protocol + "/"}, IgnoreCase: true})
-	}
+	h1.IgnoreHttp_11Upgrade = inAnyVersion(httpCarriers())
 	h2.MaxConcurrentStreams = wrapperspb.UInt32(meshStreams)
 	return &hcmv3.HttpConnectionManager{
 		StatPrefix:                   statPrefix,

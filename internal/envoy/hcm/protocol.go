@@ -18,15 +18,17 @@ type Settings struct {
 	Underscores       Underscores
 	MaxHeaders        wire.HeaderLimit // larger requests get 431
 	Upgrades          []string         // protocols besides WebSocket, in any case
+	AnyUpgrade        bool             // also allow the unlisted protocols that bypass no routes
 	IdleTimeout       time.Duration    // for connections without streams; may be wire.Never
 	StreamIdleTimeout time.Duration    // for streams without activity, including tunnels; may be wire.Never
 	Windows           wire.Windows
 
 	Proxies            TrustedProxies
+	DestinationPort    bool // a PROXY header supplies the port and the scheme
 	CertificateHeaders []CertificateHeader
 	Logged             LoggedHeaders
 	// IngressNginx prepares the listener for Ingresses of that dialect. It saves the client's forwarding headers
-	// as X-Original-*, and keeps the case of request header names.
+	// as X-Original-*, keeps the case of request header names, and adds nginxReplies and nginxLogFilter.
 	IngressNginx bool
 }
 
@@ -80,7 +82,7 @@ func (s Settings) commonOptions() *corev3.HttpProtocolOptions {
 
 func (s Settings) http1Options(p *wire.Packer) *corev3.Http1ProtocolOptions {
 	m := &corev3.Http1ProtocolOptions{
-		AcceptHttp_10: true, DefaultHostForHttp_10: noHost, EnableTrailers: true, IgnoreHttp_11Upgrade: s.otherUpgrades(),
+		AcceptHttp_10: true, DefaultHostForHttp_10: noHost, EnableTrailers: true, IgnoreHttp_11Upgrade: s.ignoredUpgrades(),
 		AllowCustomMethods: true, // guard rejects the ambiguous ones
 	}
 	if s.IngressNginx {

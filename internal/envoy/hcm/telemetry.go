@@ -19,6 +19,7 @@ type telemetry struct {
 	inbound   bool   // the destination's side of a request in the mesh
 	file      string // path of the JSON Lines access log; empty disables it
 	collector bool   // export to wire.CollectorCluster instead of the file
+	nginx     bool   // nginxLogFilter applies
 
 	service, namespace string // the OpenTelemetry service
 	logName, spanName  string
@@ -47,7 +48,7 @@ func (c Config) gatewayTelemetry(tcp bool) telemetry {
 	namespace, name, _ := strings.Cut(c.Table, "/")
 	name, _, _ = strings.Cut(name, "/")
 	t := telemetry{
-		key: c.Table, tcp: tcp, file: c.AccessLog, collector: c.Collector,
+		key: c.Table, tcp: tcp, file: c.AccessLog, collector: c.Collector, nginx: c.IngressNginx,
 		service: name, namespace: namespace, logName: c.Table, spanName: "%REQ(:METHOD)% %ROUTE_NAME%",
 		live: gatewayTags(namespace, name),
 		podTags: slices.Concat(

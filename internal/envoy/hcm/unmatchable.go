@@ -17,6 +17,10 @@ func (c Config) Unmatchable(name, value string, isRegex bool) string {
 		return matched || err != nil
 	}
 	switch {
+	case name == "upgrade" && c.AnyUpgrade:
+		if !isRegex && isForbiddenUpgrade(value) {
+			return "the protocol would let clients bypass routes"
+		}
 	case name == "upgrade" && !slices.ContainsFunc(c.upgrades(), accepts):
 		return "the protocol is not listed in GatewayParameters clients.upgrades"
 	case name == "te" && !accepts("trailers"):

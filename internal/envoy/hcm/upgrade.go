@@ -23,12 +23,30 @@ func (s Settings) upgrades() []string {
 	return slices.Compact(list)
 }
 
-// checkUpgrades rejects upgrades that would let clients bypass routes. After an upgrade to HTTP or TLS, the
-// backend would serve requests that the proxy never saw. The CONNECT types make Envoy a forward proxy.
+// httpCarriers returns the protocols in which a backend would serve requests that the proxy never saw.
+func httpCarriers() []string { return []string{"h2", "h2c", "http", "tls"} }
+
+// forbiddenUpgrades returns the protocols that would let clients bypass routes. The CONNECT types make Envoy a forward proxy.
+func forbiddenUpgrades() []string { return append(httpCarriers(), "connect", "connect-udp") }
+
+func isForbiddenUpgrade(protocol string) bool {
+	name, _, _ := strings.Cut(strings.ToLower(protocol), "/")
+	return slices.Contains(forbiddenUpgrades(), name)
+}
+
+// inAnyVersion matches the protocols with and without a version.
+func inAnyVersion(protocols []string) (list []*matcherv3.StringMatcher) {
+	for _, protocol := range protocols {
+		list = append(list,
+			&matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Exact{Exact: protocol}, IgnoreCase: true},
+			&matcherv3.StringMatcher{MatchPattern: &matcherv3.StringMatcher_Prefix{Prefix: protocol + "/"}, IgnoreCase: true})
+	}
+	return list
+}
+
 func (s Settings) checkUpgrades() error {
 	for _, protocol := range s.upgrades() {
-		switch name, _, _ := strings.Cut(protocol, "/"); name {
-		case "h2", "h2c", "http", "tls", "connect", "connect-udp":
+		if isForbiddenUpgrade(protocol) {
 			return fmt.Errorf("upgrade to %q would let clients bypass routes", protocol)
 		}
 	}
@@ -43,9 +61,12 @@ func (s Settings) upgradeConfigs() []*hcmv3.HttpConnectionManager_UpgradeConfig 
 	return list
 }
 
-// otherUpgrades matches the protocols that are not allowed, so that Envoy ignores them (RFC 9110,
+// ignoredUpgrades matches the protocols that are not allowed, so that Envoy ignores them (RFC 9110,
 // 7.8). By default Envoy would reject the request with 403.
-func (s Settings) otherUpgrades() []*matcherv3.StringMatcher {
+func (s Settings) ignoredUpgrades() []*matcherv3.StringMatcher {
+	if s.AnyUpgrade {
+		return inAnyVersion(forbiddenUpgrades())
+	}
 	return []*matcherv3.StringMatcher{wire.String("(?i)"+otherThan(s.upgrades()), true)}
 }
 

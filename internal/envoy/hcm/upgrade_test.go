@@ -7,7 +7,7 @@ import (
 
 func TestOtherUpgrades(t *testing.T) {
 	s := Settings{Upgrades: []string{"ab", "AB/1.1", "a+", "a-", "WebSocket"}}
-	other := regexp.MustCompile("^(?:" + s.otherUpgrades()[0].GetSafeRegex().GetRegex() + ")$")
+	other := regexp.MustCompile("^(?:" + s.ignoredUpgrades()[0].GetSafeRegex().GetRegex() + ")$")
 	for text, want := range map[string]bool{
 		"": true, "a": true, "b": true, "A": true, "abc": true, "abab": true, "ac": true, "bb": true, "xab": true, "a b": true, "ab/1": true,
 		"ab/1x1": true, "ab/1.10": true, "aa": true, "a0": true, "websockets": true,

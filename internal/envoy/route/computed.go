@@ -8,6 +8,7 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 
 	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/envoy/hcm"
 )
 
 // ComputedHeader is a header whose value depends on the request or the response. An empty result changes nothing.
@@ -34,6 +35,7 @@ const (
 	RequestHeader           // also [Target], [Authority] and [Method]
 	ResponseHeader          // only in a response header
 	ClientAddress
+	ForwardedHostname
 	PathOnly  // the path without the query
 	QueryOnly // the query without the "?"
 	saved     // a value that [QueryChain] has kept
@@ -56,6 +58,8 @@ func (p Part) format() string {
 		return "%RESP(" + p.Text + ")%"
 	case ClientAddress:
 		return "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%"
+	case ForwardedHostname:
+		return hcm.ForwardedHostname
 	case PathOnly:
 		return "%PATH(NQ:PATH)%"
 	case QueryOnly:

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -81,6 +82,8 @@ func (s share) mirror(m Mirror) *routev3.RouteAction_RequestMirrorPolicy {
 func (w Rewrite) encode(p PathMatch, action *routev3.RouteAction) {
 	if w.Host != "" {
 		action.HostRewriteSpecifier = &routev3.RouteAction_HostRewriteLiteral{HostRewriteLiteral: w.Host}
+	} else if w.ForwardedHost {
+		action.HostRewriteSpecifier = &routev3.RouteAction_HostRewriteHeader{HostRewriteHeader: hcm.ForwardedHost}
 	}
 	switch {
 	case w.Path.Capture != nil:

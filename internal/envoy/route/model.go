@@ -139,6 +139,8 @@ type Redirect struct {
 type Rewrite struct {
 	Host string // may include a port; empty keeps the request's host
 	Path PathChange
+	// ForwardedHost takes the host from X-Forwarded-Host if Host is empty.
+	ForwardedHost bool
 }
 
 // PathChange modifies the path and preserves the query string. The zero value changes nothing.

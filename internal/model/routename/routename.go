@@ -14,7 +14,7 @@ import (
 // The prefixes distinguish objects of different kinds with the same name. No namespace contains a colon.
 const (
 	grpcPrefix    = "grpc:"
-	ingressPrefix = "ingress:"
+	IngressPrefix = "ingress:"
 )
 
 // Name is [grpc:|ingress:]<namespace>/<name>/<rule>/<match>, followed by its variants.
@@ -33,6 +33,7 @@ const (
 	Session          = "/session"           // forwards the requests of an existing session
 	Port             = "/port"              // redirects a request whose Host header has a port
 	Spelling         = "/spelling"          // rejects other spellings of a protected path
+	Unlogged         = "/no_log"            // is omitted from access logs; no object or rule has an underscore in its name
 )
 
 // Backend returns the variant for the backend with the given index.
@@ -58,7 +59,7 @@ func (n Name) prefix() string {
 	case object.GRPCRoute:
 		return grpcPrefix
 	case object.Ingress:
-		return ingressPrefix
+		return IngressPrefix
 	default:
 		return ""
 	}
@@ -75,7 +76,7 @@ func Parse(text string) (Name, bool) {
 		return Name{}, false
 	case strings.HasPrefix(text, grpcPrefix):
 		n.Object.Kind = object.GRPCRoute
-	case strings.HasPrefix(text, ingressPrefix):
+	case strings.HasPrefix(text, IngressPrefix):
 		n.Object.Kind = object.Ingress
 	default:
 		n.Object.Kind = object.HTTPRoute

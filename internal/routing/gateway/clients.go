@@ -16,6 +16,7 @@ type Clients struct {
 	ProxyProtocol  envoy.ProxyProtocol
 	Connections    uint32 // maximum concurrent connections per listener; zero means no limit
 	MinTLS13       bool
+	CipherSuites   []string
 	HTTP3          bool // requested; see [Gateway.HTTP3Ports]
 	Keepalive      wire.Keepalive
 	HTTP           hcm.Settings
@@ -34,6 +35,9 @@ func readClients(p *configv1.ClientPolicy) Clients {
 		HTTP:           readHTTP(p),
 		Verified:       readVerifiedHosts(p.TLS.ClientCertificates),
 		UDPIdleTimeout: time.Duration(max(*p.UDPIdleTimeoutSeconds, 0)) * time.Second,
+	}
+	for _, suite := range p.TLS.CipherSuites {
+		out.CipherSuites = append(out.CipherSuites, string(suite))
 	}
 	switch *p.ProxyProtocol.Mode {
 	case configv1.ProxyProtocolAccept:
@@ -73,12 +77,17 @@ func readHTTP(p *configv1.ClientPolicy) hcm.Settings {
 	out := hcm.Settings{
 		MaxHeaders:        wire.HeaderLimit(*p.MaxHeadersKiB),
 		Upgrades:          p.Upgrades,
+		AnyUpgrade:        *p.AllowAnyUpgrade,
+		DestinationPort:   *p.ProxyProtocol.UseDestinationPort && *p.ProxyProtocol.Mode != configv1.ProxyProtocolOff,
 		IdleTimeout:       timeout(*p.IdleTimeoutSeconds),
 		StreamIdleTimeout: timeout(*p.StreamIdleTimeoutSeconds),
 		Windows:           readWindows(p.HTTP2),
 	}
 	if t := p.TrustedProxies; t != nil {
-		out.Proxies = hcm.TrustedProxies{Restricted: true, CIDRs: lowerCase(t.CIDRs), Header: strings.ToLower(string(t.AddressHeader))}
+		out.Proxies = hcm.TrustedProxies{
+			Restricted: true, CIDRs: lowerCase(t.CIDRs), Header: strings.ToLower(string(t.AddressHeader)),
+			AddressOnly: t.AddressOnly, ReplaceHost: t.ReplaceHost,
+		}
 	}
 	for _, h := range p.TLS.ClientCertificateHeaders {
 		out.CertificateHeaders = append(out.CertificateHeaders, hcm.CertificateHeader{Name: strings.ToLower(string(h.Name)), Detail: string(h.From)})

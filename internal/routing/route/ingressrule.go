@@ -103,6 +103,9 @@ func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
 // takes the requests that they could have selected.
 func (x *ingressCompiler) match(rule *expansion.Rule, index int, set *httprule.Set, b *binding) httprule.Match {
 	name := routename.Name{Object: x.key, Rule: rule.Name, Match: index}
+	if rule.Unlogged {
+		name.Variants = routename.Unlogged
+	}
 	m := httprule.Match{Rank: rule.Rank, Created: x.created, From: key.NameOf(x.key), Rule: index}
 	m.Route = envoy.Route{Name: name.String(), Path: rule.Path, Headers: slices.Clip(rule.Headers)}
 	var err error

@@ -100,8 +100,9 @@ func (x *ingressCompiler) section(id string) (gateway.Section, bool) {
 // rules expands the hosts of a site.
 func (x *ingressCompiler) rules(site IngressSite, h expansion.Host, portable bool) []expansion.Rule {
 	const httpsPort = 443
+	forwarded := x.parent.HTTP.Distrust() == "" || x.parent.HTTP.DestinationPort && !site.Listener.Secure
 	return x.expander.Rules(expansion.Site{
-		Host: h.Name, Secure: site.Listener.Secure, Forwarded: x.parent.HTTP.Distrust() == "", Portable: portable,
+		Host: h.Name, Secure: site.Listener.Secure, Forwarded: forwarded, ReplaceHost: x.parent.HTTP.Proxies.ReplaceHost && !portable, Portable: portable,
 		Offloaded: !site.Listener.Secure && site.Host.Table.Port.Port == httpsPort && x.parent.ProxyProtocol,
 	})
 }

@@ -129,6 +129,7 @@ func (tr *translator) streams(c *incremental.Node, ch chain, gw resolvedGateway)
 		} else if clients := tr.clientsOf(c, ch.Table.Port, gw, host); clients.Rejected.IsZero() {
 			s.Proxy = forward{table: ch.Table, route: k}.name()
 			s.Secrets, s.Clients, s.MinTLS13 = certs.Covering(candidates, host), clients.ClientCertificates, gw.Clients.MinTLS13
+			s.Ciphers = gw.Clients.CipherSuites
 		}
 		list = append(list, s)
 	}

@@ -76,6 +76,7 @@ func (v view) Gateway(n key.Name) (GatewayView, bool) {
 		Name: n, Addresses: gw.Addresses, ProxyProtocol: gw.Clients.ProxyProtocol.Mode,
 		HTTP: v.tr.routeParent.Get(v.c, key.Parent{Kind: object.Gateway, Name: n}).HTTP,
 	}
+	out.HTTP.IngressNginx = v.tr.ingresses.HasNginxClass(v.c, n)
 	for _, s := range gw.Sections {
 		l := ListenerView{Section: s}
 		if s.Accepted() && !v.tr.partOf(v.c, s.Table).usesTable(s.Table) {

@@ -34,25 +34,46 @@ func (r *rig) rawService(t *testing.T) string {
 	return serviceAt("default", "raw", r.ports["raw"])
 }
 
-// serveRaw answers a request with the bytes that it has received.
+// serveRaw accepts every upgrade and echoes its data. It answers another request with the bytes that it has received.
 func serveRaw(c net.Conn) {
 	defer c.Close()
 	var seen strings.Builder
-	_, err := http.ReadRequest(bufio.NewReader(io.TeeReader(c, &seen)))
+	in := bufio.NewReader(io.TeeReader(c, &seen))
+	req, err := http.ReadRequest(in)
 	if err != nil {
 		return
 	}
-	fmt.Fprintf(c, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", seen.Len(), &seen)
+	protocol := req.Header.Get("Upgrade")
+	if protocol == "" {
+		fmt.Fprintf(c, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", seen.Len(), &seen)
+		return
+	}
+	fmt.Fprintf(c, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", protocol)
+	_, _ = io.Copy(c, in)
 }
 
-// sendRaw writes a request to a new connection.
-func sendRaw(t *testing.T, port int, text string) response {
+func dialRaw(t *testing.T, port int) net.Conn {
 	t.Helper()
 	c := must.Get(dialer(port)(t.Context(), "tcp", ""))(t)
-	defer c.Close()
 	must.NoError(t, c.SetDeadline(time.Now().Add(waitTimeout)))
+	return c
+}
+
+// sendRaw writes a request to a new connection. After a 101, it checks that the tunnel echoes data.
+func sendRaw(t *testing.T, port int, text string) response {
+	t.Helper()
+	c := dialRaw(t, port)
+	defer c.Close()
 	fmt.Fprint(c, text)
-	resp := must.Get(http.ReadResponse(bufio.NewReader(c), nil))(t)
+	in := bufio.NewReader(c)
+	resp := must.Get(http.ReadResponse(in, nil))(t)
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusSwitchingProtocols {
+		fmt.Fprintln(c, "ping")
+		line, err := in.ReadString('\n')
+		if line != "ping\n" {
+			t.Errorf("the tunnel returned %q, %v", line, err)
+		}
+	}
 	return response{status: resp.StatusCode, header: resp.Header, body: string(must.Get(io.ReadAll(resp.Body))(t))}
 }

@@ -66,6 +66,7 @@ type rig struct {
 
 	objects     map[object.Key]object.Object
 	translation *analyze.Translation // computed from objects; nil until a trace needs it
+	accessLog   string               // the file; empty until a MeshConfig enables logging
 }
 
 const base = `
@@ -102,13 +103,13 @@ func newRig(t *testing.T, spec string) *rig {
 	t.Helper()
 	r := &rig{
 		server: must.Get(admit.New())(t), offset: must.Get(freeport.Offset(80, 443))(t),
-		plane:   must.Get(dataplane.Start(t.Context(), dataplane.Config{Envoy: programs.Envoy(t), Log: os.Stderr}))(t),
+		plane:   must.Get(dataplane.Start(t.Context(), dataplane.Config{Envoy: programs.Envoy(t), Log: os.Stderr, Args: []string{"--file-flush-interval-msec", "50"}}))(t),
 		created: map[object.Key]time.Time{}, statuses: map[object.Key]routing.Status{}, ports: map[string]int{},
-		objects: map[object.Key]object.Object{},
+		objects: map[object.Key]object.Object{}, accessLog: t.TempDir() + "/access.log",
 	}
 	t.Cleanup(func() { must.NoError(t, r.plane.Close()) })
 	r.graph = must.Get(routing.New(routing.Config{
-		ControllerName: controller, ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.offset),
+		ControllerName: controller, ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.offset), AccessLogPath: r.accessLog,
 	}))(t)
 	r.apply(t, base, parameters(spec), certificate(t, "edge", "fallback", "fallback.test", "*.wild.test"), class("nginx", "dialect: IngressNginx"), class("standard", ""),
 		r.service(t, echo.Config{Name: "a"}), r.service(t, echo.Config{Name: "b"}), r.service(t, echo.Config{Name: "c"}))

@@ -1,5 +1,8 @@
 # warning: backends no longer get X-Scheme, X-Forwarded-Scheme, X-Original-Forwarded-For, X-Original-Forwarded-Host and X-Original-Request-ID; the routes remove these and Proxy, so that no client can supply them; read the scheme from X-Forwarded-Proto
+# info: a failed connection to a backend answers 503 instead of 502 or 504, also for error pages
+# warning: a load balancer's check of /healthz reaches a route without hostnames, and needs one once the IngressClass is deleted
 # warning: backends no longer get X-Real-IP; the routes remove it, so that no client can supply it; read the client address from X-Forwarded-For
+# warning: behind the trusted proxies of Gateway aether-system/aether-ingress, X-Forwarded-Host no longer replaces the backend's Host, or the host in the redirect to HTTPS
 # warning: behind the trusted proxies of Gateway aether-system/aether-ingress, X-Forwarded-For is the whole list instead of the client address; a client can supply its first entries, so backends must count from its end
 # info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
@@ -14,7 +17,6 @@
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Deployment or DaemonSet is not in the input, so its flags are unknown, such as the default certificate and the watched namespaces
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[enable-ocsp]: the key is not converted: OCSP responses are not stapled
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[log-format-escape-json]: the key is not converted: a MeshConfig configures logs and traces
-# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[use-forwarded-headers]: the key becomes clients.trustedProxies, but X-Forwarded-Host does not replace the Host that backends get
 # info: ConfigMap/ingress-nginx/ingress-nginx-controller: data[worker-processes]: the key is not converted, because it concerns how nginx schedules its work
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Service is not in the input, so it is unknown whether its address is internal or has source ranges
 
@@ -102,6 +104,7 @@ metadata:
   namespace: aether-system
 spec:
   clients:
+    allowAnyUpgrade: true
     headersWithUnderscores: Allow
     idleTimeoutSeconds: 120
     maxHeadersKiB: 128
@@ -110,6 +113,7 @@ spec:
     trustedProxies:
       cidrs:
       - 10.0.0.0/8
+      replaceHost: true
 ---
 apiVersion: config.aether.io/v1
 kind: IngressParameters

@@ -82,7 +82,9 @@ type Site struct {
 	Secure bool // the listener's protocol is HTTPS
 	// Offloaded means that the listener's protocol is HTTP, but that a load balancer has ended TLS for all its requests.
 	Offloaded bool
-	Forwarded bool // trusted proxies supply the forwarding headers
+	Forwarded bool // trusted proxies or a PROXY header supply the forwarding headers
+	// ReplaceHost means that X-Forwarded-Host is the request's host after routing.
+	ReplaceHost bool
 	// Portable prefers rules that the Gateway API can express. It omits the dialect's default request headers.
 	Portable bool
 }
@@ -147,6 +149,7 @@ type Rule struct {
 	Direct   *route.Direct
 	Backends []Backend
 	HTTP2    bool // the backends need HTTP/2
+	Unlogged bool // access logs omit the requests
 
 	Policies
 }

@@ -5,6 +5,7 @@ func appliedAnnotations() []settingGroup {
 	return []settingGroup{
 		group(Converted, `use-regex`, "makes the paths of the host regular expressions").testedBy("pathExpressions"),
 		group(Converted, `rewrite-target x-forwarded-prefix`, "rewrites the path, and passes the prefix in a header").testedBy("pathPrefix"),
+		group(Converted, `enable-access-log`, "the value false omits requests from the log that a MeshConfig enables").testedBy("unloggedRequests"),
 		group(Converted, `app-root`, "redirects the path /").testedBy("hostWithPort"),
 		group(Converted, `ssl-redirect force-ssl-redirect preserve-trailing-slash from-to-www-redirect`,
 			"redirects to HTTPS, or to the host's own name").testedBy("TestRedirectToHTTPS"),
@@ -82,7 +83,6 @@ func otherAnnotations() []settingGroup {
 		group(Differs, `auth-request-redirect=$request_uri`, fixedCheckRedirect),
 		group(Differs, `connection-proxy-header`, "the backend gets the header Connection only for an upgrade"),
 		group(Differs, `custom-headers`, "the headers are not set; set them with more_set_headers in a configuration-snippet"),
-		group(Differs, `enable-access-log=true`, "the MeshConfig decides whether requests are logged"),
 		group(Differs, `enable-opentelemetry=false opentelemetry-trust-incoming-span`, "the MeshConfig decides whether requests are traced"),
 		group(Differs, `opentelemetry-operation-name`, "spans keep their default name"),
 		group(Differs, `fastcgi-index fastcgi-params-configmap`, "FastCGI is not supported"),
@@ -94,7 +94,7 @@ func otherAnnotations() []settingGroup {
 		group(Differs, `proxy-connect-timeout`, "the Gateway's timeout applies; set backends.connectTimeoutMilliseconds in the GatewayParameters"),
 		group(Differs, `proxy-ssl-ciphers proxy-ssl-protocols proxy-ssl-verify-depth`,
 			"TLS to backends has fixed versions and cipher suites, and no setting for the length of a chain").onlyWith("proxy-ssl-secret"),
-		group(Differs, `ssl-prefer-server-ciphers`, fixedCiphers),
+		group(Differs, `ssl-ciphers ssl-prefer-server-ciphers`, "clients.tls.cipherSuites in the GatewayParameters decides the suites and their order for all hosts"),
 
 		group(Unsupported, `enable-modsecurity=false enable-owasp-core-rules=false modsecurity-snippet=off`, noFirewall),
 		group(Unsupported, `auth-proxy-set-headers`, "the check cannot have further headers").onlyWith("auth-url"),

@@ -39,7 +39,7 @@ func controllerFlags() []settingGroup {
 		group(Differs, `enable-topology-aware-routing=false`,
 			"a Gateway sends requests to the endpoints of all zones"),
 		group(Differs, `health-check-path=/healthz healthz-port=10254 healthz-host`,
-			"the proxies lack this health endpoint; change the load balancer's probe if it uses it"),
+			"the proxies answer only /healthz, on the ports of the Gateway; change the load balancer's probe if it uses another endpoint"),
 		group(Differs, `default-server-port=8181`,
 			"no port leads directly to the default backend"),
 		group(Differs, `shutdown-grace-period=0`,

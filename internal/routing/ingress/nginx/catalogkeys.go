@@ -15,9 +15,10 @@ func appliedKeys() []settingGroup {
 			"becomes a part of commonSnippet").testedBy(test),
 		group(Converted, `server-snippet`,
 			"more_set_headers and more_clear_headers become a part of commonSnippet, with a warning; other directives are unsupported").testedBy(test),
-		group(Converted, `enable-real-ip forwarded-for-header proxy-real-ip-cidr`,
+		group(Converted, `enable-real-ip forwarded-for-header proxy-real-ip-cidr use-forwarded-headers`,
 			"becomes clients.trustedProxies in the GatewayParameters").testedBy(test),
-		group(Converted, `enable-underscores-in-headers keep-alive large-client-header-buffers proxy-buffer-size ssl-protocols`,
+		group(Converted, `enable-underscores-in-headers keep-alive large-client-header-buffers proxy-buffer-size ssl-ciphers ssl-protocols
+			use-proxy-protocol`,
 			"becomes a field of clients in the GatewayParameters").testedBy(test),
 		group(Converted, `proxy-connect-timeout upstream-keepalive-timeout`,
 			"becomes a field of backends in the GatewayParameters").testedBy(test),
@@ -28,10 +29,8 @@ func appliedKeys() []settingGroup {
 			"becomes an AuthPolicy for the Gateway").testedBy(test),
 		group(Converted, `block-cidrs`, "becomes a binding AuthPolicy for the Gateway").testedBy(test),
 
-		group(Partial, `use-forwarded-headers=false`,
-			"the key becomes clients.trustedProxies, but X-Forwarded-Host does not replace the Host that backends get").testedBy(test),
-		group(Partial, `use-proxy-protocol=false`,
-			"the key becomes clients.proxyProtocol, but the destination port 443 in a PROXY header does not count as HTTPS; a load balancer that ends TLS needs an HTTP listener on port 443").testedBy(test),
+		group(Partial, `disable-access-log=false disable-http-access-log=false`,
+			"the key becomes a default for enable-access-log, so it covers only the paths of Ingresses; a MeshConfig decides about other requests").testedBy(test),
 		group(Partial, `allowlist-source-range upstream-hash-by`,
 			"the key becomes an entry of defaultAnnotations, although ingress-nginx ignores it").testedBy(test),
 	}
@@ -66,7 +65,7 @@ func differingKeys() []settingGroup {
 		group(Differs, `relative-redirects=false`, "redirects have absolute URLs, unless an Ingress has the annotation"),
 		group(Differs, `retry-non-idempotent=false`, "set retry and retryNonIdempotent in a TrafficPolicy"),
 		group(Differs, `use-geoip2=false`, "there are no GeoIP variables"),
-		group(Differs, `access-log-params access-log-path disable-access-log disable-http-access-log disable-stream-access-log
+		group(Differs, `access-log-params access-log-path disable-stream-access-log
 			enable-access-log-for-default-backend enable-auth-access-log enable-syslog=false http-access-log-path
 			log-format-escape-json log-format-escape-none log-format-stream log-format-upstream skip-access-log-urls
 			stream-access-log-path syslog-host syslog-port enable-opentelemetry=false opentelemetry-config
@@ -101,7 +100,7 @@ func differingConnectionKeys() []settingGroup {
 		group(Differs, `disable-ipv6=false bind-address-ipv4 bind-address-ipv6`, "the Gateway's Service decides the addresses and their families"),
 		group(Differs, `disable-ipv6-dns=false`, "external names can resolve to IPv6 addresses"),
 		group(Differs, `enable-ocsp=false`, "OCSP responses are not stapled"),
-		group(Differs, `ssl-dh-param`, fixedCiphers),
+		group(Differs, `ssl-dh-param`, "there are no DHE cipher suites"),
 		group(Differs, `ssl-ecdh-curve=auto`, "the Gateway has fixed curves"),
 		group(Differs, `ssl-early-data=false`, "TLS over TCP accepts no early data"),
 		group(Differs, `ssl-reject-handshake=false`, "unknown server names get the default certificate"),

@@ -4,7 +4,6 @@ package nginx
 const (
 	checkCookies       = "the cookies of the check reach the client whatever the status"
 	fixedCheckRedirect = "the header X-Auth-Request-Redirect always holds the request's path"
-	fixedCiphers       = "the Gateway has fixed cipher suites, all with forward secrecy"
 	noCheckCache       = "results are not cached, so the service gets a check for every request"
 	noFirewall         = "Aether has no web application firewall"
 )
@@ -20,7 +19,6 @@ func sharedSettings() []settingGroup {
 		group(Differs, `disable-proxy-intercept-errors=false`, "error pages also replace the responses of backends"),
 		group(Differs, `limit-rate=0 limit-rate-after=0`, "responses are not slowed down"),
 		group(Differs, `service-upstream=false`, "requests go directly to the Service's endpoints, and not to its cluster IP"),
-		group(Differs, `ssl-ciphers`, fixedCiphers),
 		group(Differs, `stream-snippet`, "the snippet is not served; use a TCPRoute or UDPRoute"),
 		group(Differs, `use-port-in-redirects=false`, "the redirect to HTTPS has no port"),
 

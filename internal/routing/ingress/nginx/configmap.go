@@ -163,6 +163,12 @@ var annotationDefaults = strings.Fields(`
 	proxy-cookie-domain proxy-cookie-path proxy-body-size proxy-next-upstream proxy-read-timeout proxy-send-timeout ssl-redirect upstream-hash-by whitelist-source-range`)
 
 func (r *configReader) defaults() {
+	for _, name := range []string{"disable-access-log", "disable-http-access-log"} {
+		disabled := r.flag(name, false)
+		if disabled {
+			r.Ingress.DefaultAnnotations = put(r.Ingress.DefaultAnnotations, "enable-access-log", "false")
+		}
+	}
 	for _, name := range annotationDefaults {
 		if value := r.text(name); value != "" && r.try(name, map[string]string{name: value}) != nil {
 			r.Ingress.DefaultAnnotations = put(r.Ingress.DefaultAnnotations, name, value)
@@ -255,22 +261,21 @@ func (r *configReader) proxies() {
 	forwarded, realIP, ranges := r.flag("use-forwarded-headers", false), r.flag("enable-real-ip", false), r.ranges(rangesKey)
 	header, full := cmp.Or(r.text("forwarded-for-header"), forwardedFor), r.flag("compute-full-forwarded-for", false)
 	if r.flag("use-proxy-protocol", false) {
-		r.clients.ProxyProtocol = &configv1.ProxyProtocol{Mode: new(configv1.ProxyProtocolRequire), TrustedCIDRs: ranges}
-	} else if realIP && !forwarded {
-		forwarded, full = true, false
-		r.differs("enable-real-ip", "the trusted proxies also supply the scheme and the host, as with use-forwarded-headers")
+		r.clients.ProxyProtocol = &configv1.ProxyProtocol{Mode: new(configv1.ProxyProtocolRequire), TrustedCIDRs: ranges, UseDestinationPort: new(true)}
+		realIP = false // the PROXY header supplies the address
 	}
-	if !forwarded {
+	if !forwarded && !realIP {
 		return
 	}
 	if len(ranges) == 0 {
 		ranges = []configv1.CIDR{"0.0.0.0/0"}
 		r.differs(rangesKey, "every IPv4 client is trusted to state its own address; list the ranges of your proxies in clients.trustedProxies")
 	}
-	if r.clients.TrustedProxies = (&configv1.TrustedProxies{CIDRs: ranges}); !strings.EqualFold(header, forwardedFor) {
+	r.clients.TrustedProxies = &configv1.TrustedProxies{CIDRs: ranges, AddressOnly: !forwarded, ReplaceHost: forwarded}
+	if !strings.EqualFold(header, forwardedFor) {
 		r.clients.TrustedProxies.AddressHeader = configv1.ClientHeaderName(header)
 	}
-	if full {
+	if full && forwarded {
 		r.add("compute-full-forwarded-for", "proxy_set_header X-Forwarded-For $full_x_forwarded_for;")
 	}
 }
@@ -350,6 +355,7 @@ func (r *configReader) connections() {
 	case slices.ContainsFunc(protocols, func(p string) bool { return p != "TLSv1.2" && p != "TLSv1.3" }), len(protocols) == 1:
 		r.differs("ssl-protocols", "clients can use TLS 1.2 and 1.3, and no other version")
 	}
+	r.ciphers()
 	if r.flag("enable-underscores-in-headers", false) {
 		c.HeadersWithUnderscores = new(configv1.UnderscoresAllow)
 	}
@@ -375,9 +381,8 @@ func (r *configReader) connections() {
 	if *b != (configv1.BackendPolicy{}) {
 		r.Gateway.Backends = b
 	}
-	if c.TLS != nil || c.HeadersWithUnderscores != nil || c.MaxHeadersKiB != nil || c.IdleTimeoutSeconds != nil || c.ProxyProtocol != nil || c.TrustedProxies != nil {
-		r.Gateway.Clients = c
-	}
+	c.AllowAnyUpgrade = new(true)
+	r.Gateway.Clients = c
 }
 
 // kibibytes reads a size, or a number of buffers and their size.

@@ -25,7 +25,7 @@ func requestDifferences() []Difference {
 		{"Many headers", "limited only by size", "at most 500, and each cookie counts over HTTP/2", "http.md#header-size"},
 		{"Case of response header names", "kept over HTTP/1.1", "lower case", ""},
 		{"`QUERY` without `Content-Type`", "forwarded", "400", ""},
-		{"Upgrades other than WebSocket", "forwarded", "removed, unless `clients.upgrades` lists them", ""},
+		{"Upgrades other than WebSocket", "forwarded", "removed, unless the Gateway has `clients.allowAnyUpgrade`, which `migrate` sets; h2c and TLS are always removed", "http.md#upgrades"},
 		{"Client timeouts", "60 s for headers, and 75 s between requests", "10 s for headers, and 1 hour between requests", "http.md#timeouts-and-connection-limits"},
 		{"Unescaped non-ASCII characters in a query", "forwarded", "400 over HTTP/1.1", ""},
 		{"Spelling of paths", "forwarded as sent", "dot segments are resolved and some characters are escaped, which breaks signed URLs", "http.md#request-normalization"},
@@ -37,9 +37,11 @@ func requestDifferences() []Difference {
 			"Incoming `Forwarded`, `X-Forwarded-User`, `-Access-Token`, `-Prefix` and the like", "forwarded",
 			"dropped, unless the peer is in `clients.trustedProxies`", "http.md#trusted-proxies",
 		},
-		{"`X-Forwarded-Host` from a trusted proxy", "becomes the backend's `Host`", "`Host` is unchanged", ""},
-		{"Destination port 443 in a PROXY header", "counts as HTTPS", "only the listener's port counts, so a redirect to HTTPS can loop", ""},
-		{"`/healthz` of an unknown host", "200", "routed like any other path, so a load balancer's probe can get 404", ""},
+		{
+			"`use-forwarded-headers`", "takes the host and scheme from any peer, also for `$best_http_host` and error pages",
+			"takes them from trusted proxies, for backends and for the redirect of an HTTP listener to HTTPS", "ingress-nginx.md#behind-a-load-balancer",
+		},
+		{"`/healthz` of an unknown host", "200", "can be 404, unless `Host` is an address or `localhost`", "ingress-nginx.md#behind-a-load-balancer"},
 	}
 }
 
@@ -49,7 +51,6 @@ func backendDifferences() []Difference {
 		{"Connect timeout and retries", "per Ingress, with three attempts", "per Gateway, with six attempts unless `proxy-next-upstream` is `off`", "backends.md#retries"},
 		{"Read and send timeouts", "separate", "the longer one applies in both directions", ""},
 		{"A backend that stops reading an upload", "has the time of `proxy-send-timeout`", "503 after the TCP keepalive time", ""},
-		{"A refused or reset connection to a backend", "502", "503", ""},
 		{"`appProtocol` of a Service port", "ignored", "selects the protocol, unless `backend-protocol` asks for gRPC", "backends.md#protocols"},
 		{"A WebSocket to a port with `appProtocol: kubernetes.io/h2c`", "uses HTTP/1.1", "502, unless the backend supports WebSockets over HTTP/2", ""},
 		{"`targetPort` of an ExternalName Service", "used", "ignored", ""},

@@ -92,6 +92,7 @@ func (e *expander) Rules(at expansion.Site) (rules []expansion.Rule) {
 		if l.problem != nil {
 			e.note(finding(report.ReasonUnsupportedSetting, expansion.FieldOf(l.name)+".path", 0, "%v, so the paths that match %s answer 503", l.problem, l.match.Value))
 		}
+		rules = append(rules, x.healthCheck(l)...)
 		rules = append(rules, x.expand(l)...)
 	}
 	return rules

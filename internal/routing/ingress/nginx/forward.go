@@ -120,6 +120,7 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	}
 	r.Response = x.responseHeaders(s, 0)
 	x.requestHeaders(s, &r)
+	r.Rewrite.ForwardedHost = x.forwardsHost(s, &r)
 	err = x.rewritePath(s, &r)
 	return r, s.cause, err
 }

@@ -27,6 +27,8 @@ func headerName(variable string) string {
 // usable reports whether a route may change a header, and notes why not.
 func (r snippetReader) usable(d *crossplane.Directive, name string, ofRequest bool) bool {
 	switch {
+	case name == "upgrade" && ofRequest && strings.HasPrefix(d.Directive, "more_"): // proxy_set_header only adds to the template's own
+		r.note(report.ReasonBehaviorDiffers, d.Line, "the header Upgrade is not changed; to refuse upgrades, return 403 if $http_upgrade is set")
 	case httprule.Manages(name, ofRequest) || name == "host" && !ofRequest:
 		r.note(report.ReasonSettingIgnored, d.Line, "the proxy manages the header %s itself", name)
 	case check.Token(name) != nil || strings.Contains(name, "*"):

@@ -35,6 +35,8 @@ type Ingress struct {
 	target       string     // the text of rewrite-target
 	prefixHeader string
 	relative     bool // redirects to a path have no scheme and host
+	ownHost      bool // upstream-vhost decides the Host, even behind a proxy
+	unlogged     bool
 	toHTTPS      httpsRedirect
 	snippet      *block // configuration-snippet, then the class's snippet and the redirect annotations
 	access       []accessRule

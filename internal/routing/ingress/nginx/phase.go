@@ -164,7 +164,7 @@ func (x *run) redirectToHTTPS(s state, keepSlash bool, next func(state)) {
 	redirect := func(path route.ChangeKind) func(state) {
 		return func(s state) {
 			r := expansion.Rule{Filters: route.Filters{Redirect: &route.Redirect{Scheme: "https", Status: 308, Path: route.PathChange{Kind: path}}}}
-			r.Response = x.responseHeaders(s, 308)
+			r.Response = x.httpsRedirectHeaders(s)
 			x.emit(s, r)
 		}
 	}

@@ -22,6 +22,9 @@ func (r *reader) readPaths() {
 	in.regex, in.prefixHeader = r.flag("use-regex", false), r.text("x-forwarded-prefix")
 	in.toHTTPS = httpsRedirect{r.flag("ssl-redirect", true), r.flag("force-ssl-redirect", false), r.flag("preserve-trailing-slash", false)}
 	in.relative, _ = strconv.ParseBool(r.text("relative-redirects")) // an invalid value restricts nothing
+	in.ownHost = !slices.Contains([]string{"", forwardedHostVariable}, r.text("upstream-vhost"))
+	logged, invalid := strconv.ParseBool(r.text("enable-access-log"))
+	in.unlogged = !logged && invalid == nil
 	in.cors = r.cors()
 	if in.target = r.text("rewrite-target"); in.target != "" {
 		if strings.ContainsAny(in.target, " \t\r\n;\"'") {

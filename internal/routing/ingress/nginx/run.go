@@ -86,6 +86,7 @@ func (x *run) expand(l *location) []expansion.Rule {
 func (x *run) emit(s state, r expansion.Rule) {
 	if x.budget -= stepsPerRule; x.budget >= 0 {
 		r.Name, r.Path, r.Rank, r.Patterns, r.Headers = x.first.name, x.first.match, x.first.rank, s.patterns, s.headers
+		r.Unlogged = s.entered && s.at.kind != fromSnippet && s.at.ingress.unlogged
 		x.rules = append(x.rules, r)
 	}
 }
