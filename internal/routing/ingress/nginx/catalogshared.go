@@ -3,9 +3,8 @@ package nginx
 // Explanations that both an annotation and a key of another name have.
 const (
 	checkCookies = "the cookies of the check also accompany the error responses of the backend"
-	fixedCiphers = "the Gateway has fixed cipher suites, all with forward secrecy"
-	noCheckCache = "results are not cached, so the service gets a check for every request"
-	noFirewall   = "Aether has no web application firewall"
+	noCheckCache       = "results are not cached, so the service gets a check for every request"
+	noFirewall         = "Aether has no web application firewall"
 )
 
 // sharedSettings returns the settings that are both an annotation and a key, and that only the catalog knows.
@@ -17,7 +16,6 @@ func sharedSettings() []settingGroup {
 		group(Differs, `disable-proxy-intercept-errors=false`, "error pages also replace the responses of backends"),
 		group(Differs, `limit-rate=0 limit-rate-after=0`, "responses are not slowed down"),
 		group(Differs, `service-upstream=false`, "requests go directly to the Service's endpoints, and not to its cluster IP"),
-		group(Differs, `ssl-ciphers`, fixedCiphers),
 		group(Differs, `stream-snippet`, "the snippet is not served; use a TCPRoute or UDPRoute"),
 		group(Differs, `use-port-in-redirects=false`, "the redirect to HTTPS has no port"),
 
