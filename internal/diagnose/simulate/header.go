@@ -56,7 +56,7 @@ var formatCommand = regexp.MustCompile(`%[^%]*%`)
 func (r Request) format(text string) (out string, err error) {
 	values := map[string]string{
 		"%%": "%", "%PATH(NQ:PATH)%": r.Path, "%CEL(request.query)%": strings.TrimPrefix(r.Query, "?"),
-		"%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%": r.Client.String(),
+		"%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%": cmp.Or(r.Address, r.Client.String()),
 	}
 	out = formatCommand.ReplaceAllStringFunc(text, func(command string) string {
 		if name, isHeader := strings.CutPrefix(command, "%REQ("); isHeader {
@@ -65,6 +65,9 @@ func (r Request) format(text string) (out string, err error) {
 		if strings.HasPrefix(command, "%RESP(") && command != "%RESP(location)%" { // no backend has responded
 			return ""
 		}
+		if value, known := r.evaluate(command); known {
+			return value
+		}
 		value, known := values[command]
 		if !known {
 			err = fmt.Errorf("format command %s is not supported", command)
@@ -72,4 +75,30 @@ func (r Request) format(text string) (out string, err error) {
 		return value
 	})
 	return out, err
+}
+
+// The expressions that read the query and the cookies.
+var (
+	queryMark  = regexp.MustCompile(`^%CEL\(request\.query == '' \? '' : '(.)'\)%$`)
+	extraction = regexp.MustCompile(`^%CEL\(re\.extract\(request\.(query|headers\['cookie'\]), r'(.*)', r'\\1'\)\)%$`)
+)
+
+// evaluate returns the result of one of those expressions, or false for another command.
+func (r Request) evaluate(command string) (string, bool) {
+	source := strings.TrimPrefix(r.Query, "?")
+	if part := queryMark.FindStringSubmatch(command); part != nil {
+		return part[1][:min(len(source), 1)], true
+	}
+	part := extraction.FindStringSubmatch(command)
+	if part == nil {
+		return "", false
+	}
+	if part[1] != "query" {
+		source = strings.Join(r.Values("cookie"), ",")
+	}
+	re, err := regexp.Compile(strings.ReplaceAll(part[2], `\C`, "."))
+	if err != nil {
+		return "", false
+	}
+	return append(re.FindStringSubmatch(source), "", "")[1], true
 }

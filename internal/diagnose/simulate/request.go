@@ -26,6 +26,8 @@ type Request struct {
 	Path      string // starts with a slash
 	Query     string // empty, or starts with a question mark
 	Headers   []Header
+	// Address is the value of [hcm.ClientAddressHeader], if Envoy sets it. [Receive] fills it in.
+	Address string
 }
 
 // Received is a request as Envoy's router sees it.
@@ -73,9 +75,24 @@ func Receive(c hcm.Config, in Request) Received {
 	for i, h := range out.Headers {
 		if h.Name == "x-forwarded-for" {
 			out.Headers[i].Value = c.ForwardedFor(h.Value)
+			out.Address = clientAddress(c, out.Headers[i].Value, in.Client)
 		}
 	}
 	return out
+}
+
+// clientAddress returns the entry of X-Forwarded-For before those of the trusted hops, or else the peer.
+func clientAddress(c hcm.Config, forwardedFor string, peer netip.Addr) string {
+	if !c.SetsClientAddress() {
+		return ""
+	}
+	entries := strings.Split(forwardedFor, ",")
+	if i := len(entries) - 1 - int(c.TrustedHops); i >= 0 {
+		if address, err := netip.ParseAddr(strings.TrimSpace(entries[i])); err == nil {
+			return address.String()
+		}
+	}
+	return peer.String()
 }
 
 // add appends a header line. Envoy stores some well-known headers in a single slot, and joins their
@@ -105,6 +122,8 @@ func (r Request) Values(name string) []string {
 		return []string{r.Method}
 	case ":authority", "host":
 		return []string{r.Authority}
+	case hcm.ClientAddressHeader:
+		return strings.Fields(r.Address)
 	case ":path":
 		return []string{r.Path + r.Query}
 	}

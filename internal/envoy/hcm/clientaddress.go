@@ -115,3 +115,9 @@ func (c Config) prepareClientAddress() []*mutationv3.HeaderMutation {
 		return nil
 	}
 }
+
+// SetsClientAddress reports whether routes can match the client address in [ClientAddressHeader]. With a detection
+// extension, Envoy does not set that header.
+func (c Config) SetsClientAddress() bool {
+	return c.addressSource() == fromPeer || c.addressSource() == fromHops
+}

@@ -36,6 +36,10 @@ const (
 	ClientAddress
 	PathOnly  // the path without the query
 	QueryOnly // the query without the "?"
+	QueryMark // Text, which is "?" or "&", unless the query is empty
+	Argument  // the first query parameter whose name is Text in any letter case, without decoding
+	Cookie    // the first cookie whose name is Text in any letter case
+	Property  // Text is one of the properties, such as [UnixTime]
 	saved     // a value that [QueryChain] has kept
 )
 
@@ -60,6 +64,14 @@ func (p Part) format() string {
 		return "%PATH(NQ:PATH)%"
 	case QueryOnly:
 		return "%CEL(request.query)%"
+	case QueryMark:
+		return "%CEL(request.query == '' ? '' : '" + p.Text + "')%"
+	case Argument:
+		return extract("request.query", `(?:^|&)`+anyCase(p.Text)+`=(\C*?)(?:&|$)`)
+	case Cookie:
+		return extract("request.headers['cookie']", `(?:^|[;,] *)`+anyCase(p.Text)+` *= *(\C*?)(?:;|$)`)
+	case Property:
+		return propertyFormats[p.Text]
 	case saved:
 		return "%DYNAMIC_METADATA(" + queryMetadata + ":" + p.Text + ")%"
 	default:
@@ -108,6 +120,8 @@ func (h ComputedHeader) check() error {
 			err = errors.New("a value that depends on the status must be constant")
 		case named && !isPseudoHeader(p.Text) && strings.Trim(p.Text, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
 			err = fmt.Errorf("cannot read the header %q", p.Text)
+		default:
+			err = p.checkSource()
 		}
 		if err != nil {
 			return check.Within(h.Name, err)
