@@ -8,6 +8,12 @@ local stale = {
   "content-encoding", "content-language", "content-disposition", "content-digest", "repr-digest", "etag", "last-modified",
 }
 
+-- These belong to the proxy or to a connection, so a whole page does not change them.
+local managed = {
+  ["alt-svc"] = true, ["connection"] = true, ["keep-alive"] = true, ["proxy-connection"] = true, ["server"] = true,
+  ["trailer"] = true, ["transfer-encoding"] = true, ["upgrade"] = true,
+}
+
 function envoy_on_request(handle)
   local headers = handle:headers()
   if (headers:get("content-type") or ""):sub(1, 16) == "application/grpc" then
@@ -19,21 +25,66 @@ function envoy_on_request(handle)
   })
 end
 
--- Returns the body and type of a page from its Service, or else the inline ones.
+-- Returns the headers and the body of a page from its Service, or nothing.
 local function fetch(handle, page, status, request)
   local kind, namespace, route = handle:streamInfo():routeName():match("^([^/]-):?([^/:]*)/([^/]*)")
-  local headers, body = handle:httpCall(page.cluster, {
+  local sent = {
     [":method"] = "GET", [":authority"] = request.host, [":path"] = page.path,
     ["accept"] = request.accept, ["x-format"] = request.accept, ["x-code"] = status, ["x-original-uri"] = request.uri,
     ["x-request-id"] = request.id, ["x-namespace"] = namespace, ["x-route-name"] = route,
     ["x-ingress-name"] = kind == "ingress" and route or nil,
-  }, "", fetch_milliseconds)
-  -- Envoy's own 503 and 504 lack the service time.
-  local served = headers["x-envoy-upstream-service-time"] and not headers["content-encoding"]
-  if served and body and (headers[":status"] == "200" or headers[":status"] == status) then
-    return body, headers["content-type"] or page.type
+  }
+  if page.whole then
+    sent["x-forwarded-for"] = handle:streamInfo():downstreamRemoteAddress():match("^%[?(.-)%]?:%d+$")
+    for name, value in pairs(page.whole.request) do
+      sent[name] = value
+    end
   end
-  return page.body, page.type
+  local headers, body = handle:httpCall(page.cluster, sent, "", {
+    timeout_ms = fetch_milliseconds, return_duplicate_headers = page.whole ~= nil, send_xff = not page.whole,
+  })
+  if not headers["x-envoy-upstream-service-time"] then -- Envoy's own 503 and 504 lack it
+    return
+  elseif page.whole then
+    return headers, body or ""
+  elseif body and not headers["content-encoding"] and (headers[":status"] == "200" or headers[":status"] == status) then
+    return headers, body
+  end
+end
+
+-- Gives a response the status and the headers of a page. A client still needs the challenge of a 401.
+local function replace_headers(headers, fetched, kept)
+  local function changes(name)
+    return not (managed[name] or kept[name] or name:find("^:") or name:find("^x%-envoy%-") or name:find("^x%-aether%-"))
+  end
+  local old = {}
+  for name in pairs(headers) do
+    old[#old + 1] = name
+  end
+  for _, name in ipairs(old) do
+    if changes(name) and name ~= "www-authenticate" then
+      headers:remove(name)
+    end
+  end
+  for name, values in pairs(fetched) do
+    if changes(name) then
+      for _, value in ipairs(type(values) == "table" and values or { values }) do
+        headers:add(name, value)
+      end
+    end
+  end
+  headers:replace(":status", fetched[":status"])
+end
+
+-- Reports whether a response comes from a backend, if only the proxy's own responses get a page.
+local function is_exempt(handle)
+  local name = handle:filterContext():get("source")
+  if not name then
+    return false
+  end
+  local source = handle:headers():get(name)
+  handle:headers():remove(name)
+  return source == "via_upstream"
 end
 
 -- Sends a body in place of the first chunk of the original one, and discards the other chunks.
@@ -48,27 +99,33 @@ local function replace_chunks(handle, body)
 end
 
 function envoy_on_response(handle)
+  local exempt = is_exempt(handle)
   local status = handle:headers():get(":status")
   local key = handle:filterContext():get(status)
   local saved = key and handle:streamInfo():dynamicMetadata():get(state)
-  if not saved then -- also if an earlier filter denied the request
+  if exempt or not saved then -- also if an earlier filter denied the request
     return
   end
   local page = handle:filterContext():get(key)
-  local body, media_type = page.body, page.type
+  local fetched, body
   local held = page.cluster and (tonumber(handle:headers():get("content-length") or "") or 0) <= max_held_bytes
   if held then
     handle:body() -- a script cannot replace the chunks that arrive during its call
-    body, media_type = fetch(handle, page, status, saved.request)
+    fetched, body = fetch(handle, page, status, saved.request)
   end
+  body = body or page.body
   if not body then
     return
   end
   local headers = handle:headers()
-  for _, name in ipairs(stale) do
-    headers:remove(name)
+  if fetched and page.whole then
+    replace_headers(headers, fetched, page.whole.kept)
+  else
+    for _, name in ipairs(stale) do
+      headers:remove(name)
+    end
+    headers:replace("content-type", fetched and fetched["content-type"] or page.type)
   end
-  headers:replace("content-type", media_type)
   headers:replace("content-length", #body)
   if saved.request.method == "HEAD" then
     return

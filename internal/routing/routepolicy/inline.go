@@ -23,6 +23,8 @@ type Inline struct {
 
 // Options holds the settings that only inline policies can have.
 type Options struct {
+	Pages *traffic.WholePages // nil lets error pages replace only the body
+
 	DecodedPaths bool   // see [route.CaptureConfig]
 	UserPerEntry bool   // each entry of the password Secret is a user
 	StatusOnly   bool   // the client does not get the response of an external check that denies it

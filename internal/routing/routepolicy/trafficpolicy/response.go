@@ -49,7 +49,11 @@ func addOuterChains(e *routepolicy.Effect, spec *trafficv1.TrafficPolicySpec, en
 		return &chain
 	}
 	if pages := errorPages(e, spec.ErrorPages, env); len(pages) > 0 {
-		e.ErrorPages = named(env.Name("error-pages"), "errorPages", func() (stage.Chain, error) { return traffic.ErrorPageChain(pages) })
+		whole := env.Options().Pages
+		e.ErrorPages = named(env.Name("error-pages"), "errorPages", func() (stage.Chain, error) { return traffic.ErrorPageChain(pages, whole) })
+		if whole != nil { // the rules of one Ingress name different Services
+			e.ErrorPages.Name += "/" + e.ErrorPages.Digest()
+		}
 	}
 	if spec.GRPCWeb != nil {
 		e.GRPCWeb = named("grpc-web", "grpcWeb", traffic.GRPCWebChain)
