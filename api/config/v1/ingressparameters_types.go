@@ -96,6 +96,16 @@ type IngressParametersSpec struct {
 	// +kubebuilder:validation:XValidation:rule="!('auth-secret' in self || 'auth-tls-secret' in self || 'canary' in self)",message="auth-secret, auth-tls-secret and canary cannot have a default"
 	DefaultAnnotations map[string]string `json:"defaultAnnotations,omitempty"`
 
+	// Names that the annotation custom-headers can set, in their exact letter case. An Ingress with another name
+	// answers 503. By default, it can set any header.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:items:MaxLength=253
+	// +kubebuilder:validation:items:Pattern=`^[-_a-zA-Z0-9]+$`
+	AllowedResponseHeaders []string `json:"allowedResponseHeaders,omitempty"`
+
 	// nginx directives that follow the configuration-snippet of every Ingress.
 	// +optional
 	// +kubebuilder:validation:MaxLength=16384

@@ -1237,6 +1237,11 @@ func (in *IngressParametersSpec) DeepCopyInto(out *IngressParametersSpec) {
 			(*out)[key] = val
 		}
 	}
+	if in.AllowedResponseHeaders != nil {
+		in, out := &in.AllowedResponseHeaders, &out.AllowedResponseHeaders
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.StrictTransportSecurity != nil {
 		in, out := &in.StrictTransportSecurity, &out.StrictTransportSecurity
 		*out = new(string)

@@ -65,6 +65,18 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: set
+              allowedResponseHeaders:
+                description: |-
+                  Names that the annotation custom-headers can set, in their exact letter case. An Ingress with another name
+                  answers 503. By default, it can set any header.
+                items:
+                  maxLength: 253
+                  pattern: ^[-_a-zA-Z0-9]+$
+                  type: string
+                maxItems: 256
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: set
               annotationPrefix:
                 description: Prefix of the annotations, without the slash. Default
                   nginx.ingress.kubernetes.io.

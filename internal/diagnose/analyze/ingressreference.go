@@ -134,6 +134,13 @@ func (w *ingressWalk) env() expansion.Env {
 			own(b)
 			return max(b.Port, 1), condition.Problem{}
 		},
+		Headers: func(n key.Name) (map[string]string, error) {
+			if n.Namespace == w.from.Namespace {
+				w.add(reference{Path: annotationsPath, To: n.Object(object.ConfigMap)})
+			}
+			return nil, expansion.ErrUnknownEntries
+		},
+		MatchesClientAddress: true,
 		CAProblem: func(n key.Name) string {
 			if n.Namespace == w.from.Namespace {
 				w.secret(annotationsPath, n, anyCertificate)

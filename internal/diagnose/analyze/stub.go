@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/certs"
+	"aether.io/aether/internal/routing/ingress/expansion"
 )
 
 // DefaultClass is the GatewayClass that the Helm chart creates, so manifests need not include it.
@@ -98,7 +99,7 @@ func (a *analysis) addStub(r reference) {
 		o = s
 	case object.ConfigMap:
 		chain, _ := stubKeyPair()
-		o = &corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{certs.BundleKey: string(chain)}}
+		o = &corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{certs.BundleKey: string(chain), expansion.UnknownEntries: ""}}
 	case object.Service:
 		s, is := old.(*corev1.Service)
 		if !is {

@@ -78,6 +78,9 @@ func (x *class) apply(spec *configv1.IngressParametersSpec) {
 	if !strings.Contains(spec.CommonSnippet, own.CommonSnippet) {
 		spec.CommonSnippet = own.CommonSnippet + spec.CommonSnippet
 	}
+	if len(spec.AllowedResponseHeaders) == 0 {
+		spec.AllowedResponseHeaders = own.AllowedResponseHeaders
+	}
 	defaults := map[string]string{}
 	maps.Copy(defaults, spec.DefaultAnnotations)
 	maps.Copy(defaults, own.DefaultAnnotations)

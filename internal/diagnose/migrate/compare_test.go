@@ -88,6 +88,8 @@ func respond(t *testing.T, v routing.View, gw translate.GatewayView, l *translat
 		for _, c := range e.Chains {
 			switch {
 			case !out.reaches:
+			case strings.Contains(c.Name, "/error-pages"): // a note says how the pages differ
+				out.checks += " pages"
 			case c.Stage == stage.Address:
 				out.checks += " addresses:" + c.Digest()
 			case c.Stage != stage.Limit:

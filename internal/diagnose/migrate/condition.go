@@ -6,17 +6,25 @@ import (
 	"slices"
 	"strings"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/ingress/nginx"
 )
 
-// readPseudoHeaders replaces the conditions on the host and on the request's target, which no HTTPRoute can have.
+// readPseudoHeaders replaces the conditions on the host, the request's target and the client address, which no HTTPRoute can have.
 func (v *virtualHost) readPseudoHeaders(r *rule) {
 	list := r.Headers
-	r.Headers = slices.DeleteFunc(slices.Clone(list), func(h route.HeaderMatch) bool { return h.Name == route.Authority || h.Name == route.Target })
+	r.Headers = slices.DeleteFunc(slices.Clone(list), func(h route.HeaderMatch) bool {
+		return h.Name == route.Authority || h.Name == route.Target || h.Name == hcm.ClientAddressHeader
+	})
 	for _, h := range list {
 		switch {
+		case h.Name == hcm.ClientAddressHeader:
+			v.giveUp(r, "an HTTPRoute cannot test $remote_addr, as clientIP of an AuthPolicy can")
+		case nginx.TestsQuery(h):
+			v.giveUp(r, "an HTTPRoute cannot test the whole query, or a parameter in any letter case")
 		case h.Name == route.Target:
 			v.readTarget(r, h)
 		case h.Name != route.Authority:

@@ -35,3 +35,27 @@ func TestRewritesWorkBesideBlockedUserAgents(t *testing.T) {
 		}
 	}
 }
+
+func TestConditionsAndHeadersAreKeptOrReported(t *testing.T) {
+	const headers = "\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: headers, namespace: shop}, data: {X-Site: europe}}\n"
+	for _, c := range []struct {
+		annotation, value, want string
+		fails                   bool
+	}{
+		{"configuration-snippet", "if ($arg_debug = 1) { return 403; }", "cannot test the whole query", true},
+		{"configuration-snippet", "if ($remote_addr != 10.0.0.1) { return 403; }", "cannot test $remote_addr", true},
+		{"configuration-snippet", "if ($cookie_debug) { return 403; }", "name: cookie", false},
+		{"configuration-snippet", "proxy_set_header X-Start $msec;", "only fixed values", false},
+		{"custom-headers", "shop/headers", "value: europe", false},
+		{"custom-headers", "shop/absent", "is not in the input", false},
+	} {
+		result, err := Run(config(t), load(t, oneIngress("web", map[string]string{c.annotation: c.value}, "/")+headers, 1000))
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := result.YAML()
+		if err != nil || !strings.Contains(string(text), c.want) || (result.Errors() > 0) != c.fails {
+			t.Errorf("%s: want %q, got %v and\n%s", c.value, c.want, err, text)
+		}
+	}
+}

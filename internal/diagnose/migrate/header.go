@@ -5,6 +5,7 @@ import (
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/routing/ingress/nginx"
 )
 
 const realIP = "x-real-ip"
@@ -36,10 +37,13 @@ func (r *rule) removeDialectHeaders(c *route.HeaderChange) {
 	}
 }
 
-// noteDialectHeaders reports how the request headers change for the backends of an Ingress.
+// noteDialectHeaders reports how the headers of an Ingress change.
 func (s *Section) noteDialectHeaders(in *source) {
 	if !in.nginx || len(in.sites) == 0 {
 		return
+	}
+	for _, from := range nginx.ConfigMaps(in.object) {
+		s.note(Warning, "", "the routes of Ingress %s do not follow changes to the headers in ConfigMap %s", in.name, from)
 	}
 	s.note(Warning, "", "backends no longer get X-Scheme, X-Forwarded-Scheme, X-Original-Forwarded-For, X-Original-Forwarded-Host and "+
 		"X-Original-Request-ID; the routes remove these and Proxy, so that no client can supply them; read the scheme from X-Forwarded-Proto")

@@ -145,9 +145,6 @@ func (v *virtualHost) convert() {
 	v.each(v.resolveMissingHeaders)
 	v.each(v.prune)
 	v.each(v.convertLocation)
-	for _, r := range slices.Backward(slices.Clone(v.rules)) {
-		v.advanceDenials(r)
-	}
 	v.fold()
 	v.each(v.buildMatches)
 	v.each(v.prune)

@@ -110,6 +110,13 @@ func (r *rule) trafficPolicy() *trafficv1.TrafficPolicySpec {
 			r.relocate(page.BackendRef)
 		}
 	}
+	if pages := r.Options.Pages; pages != nil {
+		in.note(Warning, r.Fields["errorPages"], "a page of a TrafficPolicy keeps the original status and headers, and its Service gets X-Route-Name "+
+			"in place of X-Ingress-Name, X-Service-Name and X-Service-Port")
+		if pages.OnlyLocal {
+			in.note(Warning, r.Fields["errorPages"], "a page of a TrafficPolicy also replaces the responses of backends")
+		}
+	}
 	if hash := deref(spec.LoadBalancer).Hash; hash != nil && strings.HasPrefix(string(deref(hash.Name)), ":") {
 		spec.LoadBalancer = nil
 		in.note(Warning, r.Fields["loadBalancer"], "a TrafficPolicy cannot select an endpoint by the path or the host, so the default balancing applies")

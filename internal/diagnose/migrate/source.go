@@ -36,7 +36,6 @@ type source struct {
 	closed  bool               // all rules must answer 503
 	nginx   bool               // its class has the dialect IngressNginx
 	prefix  string             // the prefix of the annotations that its class reads
-	common  string             // the snippet of its class
 	http    hcm.Config         // the settings of its Gateway
 
 	listeners []*listener
@@ -66,7 +65,6 @@ func newSource(o *networkingv1.Ingress, x route.Expansion) *source {
 	in.Subject = in.key().String()
 	in.nginx = x.Class.Spec.Dialect == configv1.IngressDialectNginx
 	in.prefix = cmp.Or(x.Class.Spec.AnnotationPrefix, nginx.DefaultPrefix)
-	in.common = x.Class.Spec.CommonSnippet
 	for _, s := range x.Sites {
 		in.sites = append(in.sites, &site{ExpandedSite: s, ingress: in})
 		for i := range s.Rules {

@@ -240,6 +240,9 @@ func (a *attempt) inlinePolicy(rule selectedRule, p route.AppliedPolicy) Policy 
 	for _, r := range a.expandedRules(rule.Entry) {
 		for _, inline := range ingress.Inline(r.Policies) {
 			if inline.Key == p.Policy {
+				if r.Options.Pages != nil {
+					a.note("if the status is in custom-http-errors, the client gets the status of the error page instead")
+				}
 				out.Detail += ": " + describeSettings(without(specFields(inline.Policy), p.Omitted), r.Fields)
 				return out
 			}

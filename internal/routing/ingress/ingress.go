@@ -146,5 +146,8 @@ func Credentials(o object.Object) (keys []object.Key) {
 	for _, n := range nginx.Secrets(ingress) {
 		keys = append(keys, n.Object(object.Secret))
 	}
+	for _, n := range nginx.ConfigMaps(ingress) {
+		keys = append(keys, n.Object(object.ConfigMap))
+	}
 	return keys
 }

@@ -2,6 +2,7 @@ package route
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -23,7 +24,7 @@ const crlKey = "ca.crl"
 func (x *ingressCompiler) env() expansion.Env {
 	clusters := x.config.Clusters
 	return expansion.Env{
-		Port: x.port,
+		Port: x.port, Headers: x.headers, MatchesClientAddress: x.parent.HTTP.SetsClientAddress(),
 		Exists: func(n key.Name) bool {
 			_, exists := store.Get[*corev1.Service](x.config.Entries, x.node, n.Object(object.Service))
 			return exists
@@ -45,6 +46,18 @@ func (x *ingressCompiler) env() expansion.Env {
 		},
 		ResponseHeadersKiB: func() uint32 { return clusters.ResponseHeadersKiB(x.node, x.gateway) },
 	}
+}
+
+// headers implements [expansion.Env.Headers].
+func (x *ingressCompiler) headers(n key.Name) (map[string]string, error) {
+	k := n.Object(object.ConfigMap)
+	if o, exists := store.Get[*corev1.ConfigMap](x.config.Entries, x.node, k); exists {
+		return expansion.HeadersOf(o)
+	}
+	if why := x.config.Entries.Rejection(x.node, k); why != "" {
+		return nil, errors.New("is rejected: " + why)
+	}
+	return nil, errors.New("does not exist")
 }
 
 // port returns the number of a backend's port.

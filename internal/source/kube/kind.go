@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"maps"
 	"regexp"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,6 +21,7 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/certs"
 	"aether.io/aether/internal/routing/infra"
+	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/source"
 	"aether.io/aether/internal/source/crd"
 )
@@ -265,10 +267,19 @@ func trimSecret(withheld types.NamespacedName) func(object.Object) {
 	}
 }
 
-// trimConfigMap keeps only CA certificates and JSON Web Key Sets.
+// trimConfigMap keeps only CA certificates, JSON Web Key Sets, and small sets of entries that could be headers.
 func trimConfigMap(o object.Object) {
 	m := o.(*corev1.ConfigMap)
-	m.Data, m.BinaryData, m.Annotations = configMapEntries(m.Data), configMapEntries(m.BinaryData), nil
+	m.BinaryData, m.Annotations = configMapEntries(m.BinaryData), nil
+	if _, err := expansion.HeadersOf(m); err == nil {
+		return
+	}
+	m.Data = configMapEntries(m.Data)
+	if _, err := expansion.HeadersOf(m); err == nil { // the rest must not pass for all of its headers
+		rest := map[string]string{expansion.OmittedEntries: ""}
+		maps.Copy(rest, m.Data)
+		m.Data = rest
+	}
 }
 
 // configMapEntries returns the entries that Aether reads, or nil if there are none.

@@ -116,7 +116,7 @@ func TestBackends(t *testing.T) {
 	r.expectAll(t, values{"http://empty.test/": "503", "http://spare.test/": "b /", "http://verified.test/": "503", "http://hashed.test/": "a /"})
 	r.expectCause(t, "verified", "needs a BackendTLSPolicy")
 	r.expect(t, request{url: "http://slow.test/", headers: values{"echo-delay": "30s"}}, "504")
-	if got := r.expect(t, request{url: "http://pages.test/x", headers: values{"echo-status": "500"}}, "500"); got.body != "page 500 default/pages /x" {
+	if got := r.expect(t, request{url: "http://pages.test/x", headers: values{"echo-status": "500"}}, "200"); got.body != "page 500 default/pages /x" {
 		t.Errorf("error page %q", got.body)
 	}
 	if cookies := r.expect(t, request{url: "http://sticky.test/"}, "a /").header["Set-Cookie"]; !strings.Contains(fmt.Sprint(cookies), "route=") || !strings.Contains(fmt.Sprint(cookies), "Max-Age=172800") {
@@ -262,7 +262,7 @@ func TestBadInput(t *testing.T) {
 		"escape":    {"configuration-snippet", "} location /y { return 200;", "closes a block", "503"},
 		"semicolon": {"configuration-snippet", "add_header a b\ndeny all;", "UnsupportedSetting", "503"},
 		"elsewhere": {"server-snippet", "location /y { proxy_pass http://other; }", "the requests for location /y answer 503", "a /x"},
-		"address":   {"configuration-snippet", "if ($remote_addr != 10.0.0.1) { return 403; }", "a condition on $remote_addr", "503"},
+		"address":   {"configuration-snippet", "if ($server_addr != 10.0.0.1) { return 403; }", "a condition on $server_addr", "503"},
 		"reference": {"server-snippet", `location ~ ^/(x)\1 { deny all; }`, "needs more than RE2 offers", "503"},
 		"size":      {"proxy-body-size", "large", "is not a size", "503"},
 		"huge":      {"configuration-snippet", strings.Repeat("if ($http_a) { set $a b; }\n", 3000), "the limit is 65536", "503"},

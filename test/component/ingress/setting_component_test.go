@@ -38,7 +38,6 @@ func TestSettings(t *testing.T) {
 		{"a header can name the upstream", upstreamVariable},
 		{"a redirect can be relative", relativeRedirects},
 		{"a backend gets the client's scheme", automaticScheme},
-		{"an alias that lacks paths is reported", sharedAlias},
 		{"a redirect for client certificates is reported", certificateRedirect},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, r) })
@@ -187,18 +186,6 @@ func automaticScheme(t *testing.T, r *rig) {
 	r.apply(t, ingress{name: "auto", annotations: values{"backend-protocol": "AUTO_HTTP"}, paths: []path{{text: "/", service: "a"}, {text: "/tls", service: "secure"}}}.String())
 	r.expectAll(t, values{"http://auto.test/": "a /", "https://auto.test/tls": "secure /tls"})
 	r.expectIdentical(t, "auto")
-}
-
-func sharedAlias(t *testing.T, r *rig) {
-	alias := values{"server-alias": "second.test"}
-	sibling := ingress{name: "sibling", host: "first.test", paths: to("/b", "b")}
-	r.apply(t, annotated("first", alias), sibling.String())
-	r.expect(t, request{url: "http://second.test/b"}, "a /b")
-	r.expectCause(t, "first", "BehaviorDiffers metadata.annotations[server-alias]")
-	sibling.annotations = alias
-	r.apply(t, sibling.String())
-	r.expectAll(t, values{"http://second.test/": "a /", "http://second.test/b": "b /b"})
-	r.expectIdentical(t, "first", "sibling")
 }
 
 func certificateRedirect(t *testing.T, r *rig) {

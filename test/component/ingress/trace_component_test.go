@@ -131,6 +131,8 @@ func isConditional(result *trace.Result, req request, got response) bool {
 	switch {
 	case strings.Contains(strings.Join(result.Notes, " "), "assumes a valid one with an empty subject"):
 		return got.status == http.StatusBadRequest || req.tls != nil && result.Outcomes[0].Status == http.StatusForbidden
+	case got.backend == "pages":
+		return strings.Contains(strings.Join(result.Notes, " "), "the status of the error page")
 	case got.seen.Backend != "":
 		return false
 	}

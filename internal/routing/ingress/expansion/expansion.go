@@ -91,6 +91,10 @@ type Site struct {
 type Env struct {
 	// Exists reports whether a Service exists.
 	Exists func(key.Name) bool
+	// Headers returns the entries of a ConfigMap, or why they are unusable as headers. The map must not be changed.
+	Headers func(key.Name) (map[string]string, error)
+	// MatchesClientAddress means that a rule can have a condition on [hcm.ClientAddressHeader].
+	MatchesClientAddress bool
 	// Serves reports whether a backend exists and has endpoints.
 	Serves func(Backend) bool
 	// HasTLSPolicy reports whether a BackendTLSPolicy applies to a backend.

@@ -40,6 +40,7 @@ type header struct {
 	literal     bool     // the value has no variables
 	statuses    []uint32 // if set, only responses with one of these change
 	field       string
+	appends     bool // from more_set_headers -a
 	grpc        bool // from grpc_set_header, and not from proxy_set_header
 }
 

@@ -4,7 +4,8 @@ package nginx
 func appliedKeys() []settingGroup {
 	const test = "TestEachConvertedKeyHasAnEffect"
 	return []settingGroup{
-		group(Converted, `custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash proxy-body-size
+		group(Converted, `disable-proxy-intercept-errors
+			custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash proxy-body-size
 			proxy-cookie-domain proxy-cookie-path proxy-next-upstream proxy-read-timeout proxy-redirect-from proxy-redirect-to
 			proxy-send-timeout ssl-redirect whitelist-source-range`,
 			"becomes an entry of defaultAnnotations").testedBy(test),
@@ -14,7 +15,8 @@ func appliedKeys() []settingGroup {
 			proxy-add-original-uri-header proxy-set-headers`,
 			"becomes a part of commonSnippet").testedBy(test),
 		group(Converted, `server-snippet`,
-			"more_set_headers and more_clear_headers become a part of commonSnippet, with a warning; other directives are unsupported").testedBy(test),
+			"directives for responses become a part of commonSnippet, with a warning; those that can restrict access are unsupported").testedBy(test),
+		group(Converted, `global-allowed-response-headers`, "becomes allowedResponseHeaders").testedBy(test),
 		group(Converted, `enable-real-ip forwarded-for-header proxy-real-ip-cidr`,
 			"becomes clients.trustedProxies in the GatewayParameters").testedBy(test),
 		group(Converted, `enable-underscores-in-headers keep-alive large-client-header-buffers proxy-buffer-size ssl-protocols`,
@@ -125,7 +127,6 @@ func otherKeys() []settingGroup {
 			"sizes an internal table of nginx"),
 		group(Unnoticed, `debug-connections error-log-level error-log-path`, "concerns only the error log of nginx"),
 		group(Unnoticed, `geoip2-autoreload-in-minutes`, "applies only with use-geoip2, which has its own finding"),
-		group(Unnoticed, `global-allowed-response-headers`, "applies only with the annotation custom-headers, which has its own finding"),
 		group(Unnoticed, `limit-conn-status-code`, "applies only with the annotation limit-connections, which has its own finding"),
 		group(Unnoticed, `app-root upstream-hash-by-subset upstream-hash-by-subset-size use-geoip`, "has no effect in ingress-nginx v1.15"),
 	}

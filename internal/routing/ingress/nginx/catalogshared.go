@@ -17,7 +17,6 @@ func sharedSettings() []settingGroup {
 		group(Differs, `proxy-buffering=off`, "responses are streamed, so a slow client occupies the backend"),
 		group(Differs, `proxy-http-version=1.1`, "backends get HTTP/1.1"),
 		group(Differs, `proxy-next-upstream-tries proxy-next-upstream-timeout=0`, "a request gets up to six attempts; set retry in a TrafficPolicy"),
-		group(Differs, `disable-proxy-intercept-errors=false`, "error pages also replace the responses of backends"),
 		group(Differs, `limit-rate=0 limit-rate-after=0`, "responses are not slowed down"),
 		group(Differs, `service-upstream=false`, "requests go directly to the Service's endpoints, and not to its cluster IP"),
 		group(Differs, `ssl-ciphers`, fixedCiphers),

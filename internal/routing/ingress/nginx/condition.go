@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/report"
 )
 
 // branch follows both outcomes of a condition, unless the branch has already tested it. restrict adds the condition.
@@ -38,7 +40,7 @@ func (x *run) ifHeader(s state, h route.HeaderMatch, yes, no func(state), more .
 // test branches on the condition of an if.
 func (x *run) test(s state, st *statement, yes, no func(state)) {
 	subject, err := x.variable(s, st.name)
-	p, negated := st.pattern, st.negated
+	p, negated, skip := st.pattern, st.negated, no
 	switch {
 	case err != nil:
 	case st.op == "":
@@ -58,18 +60,52 @@ func (x *run) test(s state, st *statement, yes, no func(state)) {
 		matched := yes
 		yes = func(next state) { next.groups = s.groups; matched(next) }
 	}
-	switch text, isConstant := subject.constant(); {
-	case err != nil:
+	if err == nil {
+		err = x.ifValue(s, st, subject, p, yes, no)
+	}
+	switch {
+	case err == nil:
+	case st.isOptional():
+		x.note(finding(report.ReasonBehaviorDiffers, x.fieldOf(s, st.field), st.line, "if: %v, so its block is skipped", err))
+		skip(s)
+	default:
 		x.fail(s, st, err)
-	case st.name == "uri" || st.name == "document_uri" || len(subject) == 1 && subject[0].Kind == route.PathOnly && !s.rewritten:
+	}
+}
+
+// isOptional reports whether skipping an if changes only the headers of responses.
+func (s *statement) isOptional() bool { return !s.body.restricts() && len(s.body.statements) == 0 }
+
+// ifValue branches on the value of a variable. After an error, it has followed neither outcome.
+func (x *run) ifValue(s state, st *statement, subject value, p pattern, yes, no func(state)) error {
+	is := func(kinds ...route.PartKind) bool { return len(subject) == 1 && subject.has(kinds...) }
+	switch text, isConstant := subject.constant(); {
+	case st.name == "uri" || st.name == "document_uri" || is(route.PathOnly) && !s.rewritten:
 		x.ifPath(s, st, p, yes, no)
 	case isConstant:
 		x.ifConstant(s, p, text, yes, no)
-	case len(subject) == 1 && subject[0].Kind == route.RequestHeader:
+	case is(route.RequestHeader):
 		x.ifRequest(s, subject[0].Text, p, yes, no)
+	case is(route.ClientAddress) && !x.env.MatchesClientAddress:
+		return errors.New("a condition cannot test the address that clients.trustedProxies supplies; use allow and deny, or clients.trustedHops")
+	case is(route.ClientAddress):
+		x.ifRequest(s, hcm.ClientAddressHeader, p, yes, no)
+	case is(route.QueryOnly, route.QueryMark, route.Argument) && s.changesQuery():
+		return errChangedQuery
+	case is(route.QueryMark):
+		with := func(mark string) func(state) {
+			return func(next state) {
+				next.groups = s.groups
+				x.ifConstant(next, p, mark, yes, no)
+			}
+		}
+		return x.ifEntry(s, entryOf(subject[0].Part), pattern{regex: ".+"}, with("?"), with(""))
+	case is(route.QueryOnly, route.Argument, route.Cookie):
+		return x.ifEntry(s, entryOf(subject[0].Part), p, yes, no)
 	default:
-		x.fail(s, st, fmt.Errorf("a condition on $%s is not supported", st.name))
+		return fmt.Errorf("a condition on $%s is not supported", st.name)
 	}
+	return nil
 }
 
 func (x *run) ifConstant(s state, p pattern, text string, yes, no func(state)) {

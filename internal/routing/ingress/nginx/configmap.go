@@ -158,7 +158,7 @@ func (r *configReader) try(name string, annotations map[string]string) *Ingress 
 }
 
 // annotationDefaults lists the keys that are the default of the annotation with the same name.
-var annotationDefaults = strings.Fields(`
+var annotationDefaults = strings.Fields(`disable-proxy-intercept-errors
 	allowlist-source-range custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash
 	proxy-cookie-domain proxy-cookie-path proxy-body-size proxy-next-upstream proxy-read-timeout proxy-send-timeout ssl-redirect upstream-hash-by whitelist-source-range`)
 
@@ -276,6 +276,7 @@ func (r *configReader) proxies() {
 }
 
 func (r *configReader) headers() {
+	r.allowedHeaders()
 	for _, name := range r.list("hide-headers") {
 		if httprule.Manages(strings.ToLower(name), false) {
 			r.report(report.ReasonSettingIgnored, "hide-headers", "the proxy manages the header %s itself", name)
@@ -312,28 +313,6 @@ func (r *configReader) headersFrom(name string, fail func(name, format string, a
 			r.add(name, directive(header, o.Data[header]))
 		}
 	}
-}
-
-// serverSnippet converts a snippet that only changes response headers. Every location inherits those directives.
-func (r *configReader) serverSnippet() {
-	const name = "server-snippet"
-	text := r.text(name)
-	if text == "" || strings.EqualFold(text, "false") {
-		return
-	}
-	directives, err := parseSnippet(text, true)
-	if err != nil {
-		r.unsupported(name, "%v", err)
-		return
-	}
-	for _, d := range directives {
-		if d.Directive != "more_set_headers" && d.Directive != "more_clear_headers" {
-			r.unsupported(name, "line %d: only more_set_headers and more_clear_headers are converted", d.Line)
-			return
-		}
-	}
-	r.add(name, text)
-	r.differs(name, "the headers apply only to the paths of Ingresses, and replace those that a snippet of an Ingress sets")
 }
 
 func (r *configReader) locationSnippet() {

@@ -41,6 +41,9 @@ func TestConfigMapReportsKeysThatAreNotConverted(t *testing.T) {
 		{"enable-modsecurity", "true", report.ReasonUnsupportedSetting},
 		{"server-snippet", `more_set_headers "X-Site: eu";`, report.ReasonBehaviorDiffers},
 		{"server-snippet", `more_set_headers "X-Site: eu"; deny all;`, report.ReasonUnsupportedSetting},
+		{"server-snippet", `add_header X-Site eu always;`, report.ReasonBehaviorDiffers},
+		{"server-snippet", "large_client_header_buffers 4 8k;", report.ReasonSettingIgnored},
+		{"global-allowed-response-headers", "a b", report.ReasonBehaviorDiffers},
 		{"server-snippet", "}", report.ReasonUnsupportedSetting},
 		{"http-snippet", "deny all;", report.ReasonUnsupportedSetting},
 		{"location-snippet", "auth_basic on;", report.ReasonUnsupportedSetting},
@@ -139,6 +142,9 @@ func TestEachConvertedKeyHasAnEffect(t *testing.T) {
 		"proxy-redirect-from":     {"/a", `"proxy-redirect-from":"/a"`, nil},
 		"proxy-redirect-to":       {"/b", `"proxy-redirect-to":"/b"`, nil},
 
+		"disable-proxy-intercept-errors":  {"true", `"disable-proxy-intercept-errors":"true"`, nil},
+		"global-allowed-response-headers": {"X-A, X-B", `"allowedResponseHeaders":["X-A","X-B"]`, nil},
+
 		"hsts":                          {"false", `"strictTransportSecurity":""`, nil},
 		"hsts-include-subdomains":       {"false", `"max-age=31536000"`, nil},
 		"hsts-max-age":                  {"5", "max-age=5;", nil},
@@ -150,7 +156,7 @@ func TestEachConvertedKeyHasAnEffect(t *testing.T) {
 		"block-user-agents":             {"~bot", `$http_user_agent ~ \"(?:bot)\") { return 403`, nil},
 		"block-cidrs":                   {"192.0.2.1", `"Blocked":["192.0.2.1/32"]`, nil},
 		"location-snippet":              {"deny all;", `"commonSnippet":"deny all;`, nil},
-		"server-snippet":                {"more_clear_headers A;", `"commonSnippet":"more_clear_headers A;`, nil},
+		"server-snippet":                {"more_clear_headers A;", `"commonSnippet":"more_clear_headers \"A\";`, nil},
 		"proxy-add-original-uri-header": {"true", "X-Original-URI $request_uri", nil},
 		"compute-full-forwarded-for":    {"true", "X-Forwarded-For $full_x_forwarded_for", forwarded},
 		"use-forwarded-headers":         {"true", `"cidrs":["0.0.0.0/0"]`, nil},

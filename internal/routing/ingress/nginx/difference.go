@@ -65,10 +65,10 @@ func responseDifferences() []Difference {
 		{"Bodies of the proxy's own responses", "HTML", "empty or plain text, and a denial on a path without a backend lacks the snippets' headers", ""},
 		{"The 401 of a password check", "has neither", "can have `Cache-Control: no-store` and `X-Content-Type-Options: nosniff`", ""},
 		{
-			"Pages of `custom-http-errors`", "the client gets the page's status and headers",
-			"the original status and headers stay, and the page's Service gets no `X-Service-Name` or `X-Service-Port`", "responses.md#error-pages",
+			"Pages of `custom-http-errors`", "requested with the client's method and headers, and sent without the location's headers",
+			"requested with `GET` and without credentials, limited to 2 s and 256 KiB, and sent with the location's headers", "ingress-nginx.md#error-pages",
 		},
-		{"`default-backend` in place of a Service without endpoints", "gets `X-Code: 503` and the other headers for a page", "gets the request without `X-Code`", ""},
+		{"`custom-headers` without `global-allowed-response-headers`", "503", "any header is set", "ingress-nginx.md#headers-from-a-configmap"},
 	}
 }
 

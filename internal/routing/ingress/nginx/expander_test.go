@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ func expand(path, annotation, value string) (rules []expansion.Rule, findings []
 	e := NewExpander(in, expansion.Env{
 		Exists: func(key.Name) bool { return true }, Serves: func(expansion.Backend) bool { return true }, HasTLSPolicy: func(expansion.Backend) bool { return false },
 		Port:      func(expansion.Backend) (int32, condition.Problem) { return 80, condition.Problem{} },
+		Headers:   func(key.Name) (map[string]string, error) { return nil, errors.New("does not exist") },
 		CAProblem: func(key.Name) string { return "" }, ResponseHeadersKiB: func() uint32 { return 60 },
 	}, Servers{
 		Server:    func(name string) *Server { return map[string]*Server{host: server}[name] },

@@ -120,6 +120,9 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	}
 	r.Response = x.responseHeaders(s, 0)
 	x.requestHeaders(s, &r)
+	x.checkCookies(s, r.Request)
+	x.describeOutage(s, &r)
+	x.describePages(s, &r)
 	err = x.rewritePath(s, &r)
 	return r, s.cause, err
 }
@@ -169,9 +172,6 @@ func (x *run) requestHeaders(s state, r *expansion.Rule) {
 	repeated := map[string]bool{}
 	for i, h := range slices.Concat(list, s.blocks[0].proxiedTo(r.HTTP2)) {
 		v, _ := x.headerValue(s, h) // without a value, the client's own is removed
-		if !v.computable() {
-			v = nil
-		}
 		text, isConstant := v.constant()
 		switch {
 		case h.name == "host" && h.hasVariable("proxy_host"):

@@ -78,7 +78,11 @@ func (r snippetReader) expires(b *block, d *crossplane.Directive) {
 		r.note(report.ReasonBehaviorDiffers, d.Line, "expires: %v, so the headers are not changed", err)
 		return
 	}
-	r.note(report.ReasonBehaviorDiffers, d.Line, "expires sets Cache-Control, but not Expires")
+	if date := map[string]string{"epoch": "Thu, 01 Jan 1970 00:00:01 GMT", "max": "Thu, 31 Dec 2037 23:55:55 GMT"}[text]; date != "" {
+		b.response = append(b.response, header{name: "expires", value: date, statuses: successStatuses, field: r.at})
+	} else {
+		r.note(report.ReasonBehaviorDiffers, d.Line, "expires sets Cache-Control, but not Expires")
+	}
 	b.response = append(b.response, header{name: "cache-control", value: value, statuses: successStatuses, field: r.at})
 }
 
@@ -100,6 +104,7 @@ func (r snippetReader) requestHeader(b *block, d *crossplane.Directive, in conte
 // moreHeaders reads a directive of the module headers-more.
 func (r snippetReader) moreHeaders(d *crossplane.Directive, ofRequest bool) (list []header, err error) {
 	var statuses []uint32
+	appends := false
 	for args := d.Args; len(args) > 0; args = args[1:] {
 		switch arg := args[0]; {
 		case arg == "-s" && len(args) > 1 && !ofRequest:
@@ -111,6 +116,8 @@ func (r snippetReader) moreHeaders(d *crossplane.Directive, ofRequest bool) (lis
 				statuses = append(statuses, uint32(status))
 			}
 			args = args[1:]
+		case arg == "-a" && d.Directive == "more_set_headers":
+			appends = true
 		case strings.HasPrefix(arg, "-"):
 			return nil, fmt.Errorf("the option %s is not supported", arg)
 		default:
@@ -126,6 +133,7 @@ func (r snippetReader) moreHeaders(d *crossplane.Directive, ofRequest bool) (lis
 		}
 	}
 	for i := range list {
+		list[i].appends = appends
 		if list[i].statuses = statuses; len(statuses) > 0 && list[i].value == "" {
 			return nil, errors.New("removing a header cannot depend on the status")
 		}

@@ -100,8 +100,7 @@ func (e *expander) findHosts() (hosts []expansion.Host) {
 	}
 	add := func(name, origin, field string) {
 		if _, known := e.origins[name]; !known {
-			e.origins[name] = origin
-			hosts = append(hosts, expansion.Host{Name: name, Field: field, Final: !hostname.IsWildcard(name), TLS: e.tls(name, origin)})
+			hosts = append(hosts, e.addHost(name, origin, field))
 		}
 	}
 	for i, r := range in.object.Spec.Rules {
@@ -122,6 +121,7 @@ func (e *expander) findHosts() (hosts []expansion.Host) {
 		}
 	}
 	for _, h := range own {
+		hosts = append(hosts, e.sharedAliases(h)...)
 		other, hasWWW := strings.CutPrefix(h.Name, "www.")
 		if !hasWWW {
 			other = "www." + h.Name
@@ -131,7 +131,14 @@ func (e *expander) findHosts() (hosts []expansion.Host) {
 			e.redirects[other] = true
 		}
 	}
+	e.resolveAliases()
 	return hosts
+}
+
+// addHost records that a host has the server of origin.
+func (e *expander) addHost(name, origin, field string) expansion.Host {
+	e.origins[name] = origin
+	return expansion.Host{Name: name, Field: field, Final: !hostname.IsWildcard(name), TLS: e.tls(name, origin)}
 }
 
 // tls returns the settings of a host. origin is the host whose server it has.
@@ -210,18 +217,5 @@ func (e *expander) checkPlainHTTP(host string) {
 	if slices.ContainsFunc(e.own(host), func(l *location) bool { return !l.isChallenge() }) {
 		e.note(finding(report.ReasonBehaviorDiffers, field, 0,
 			"plain HTTP gets 308, because host %s asks for client certificates; set force-ssl-redirect to get the same from ingress-nginx", host))
-	}
-}
-
-// checkAliases reports aliases that lack a part of their host.
-func (e *expander) checkAliases(host string) {
-	in := e.ingress
-	own := in.settings().aliases
-	lacksAlias := func(l *location) bool {
-		return !l.isChallenge() && slices.ContainsFunc(own, func(alias string) bool { return !slices.Contains(l.ingress.settings().aliases, alias) })
-	}
-	if len(own) > 0 && slices.ContainsFunc(e.servers.Locations(host), lacksAlias) {
-		e.note(finding(report.ReasonBehaviorDiffers, in.field("server-alias"), 0,
-			"the aliases do not serve the other Ingresses of host %s; add the annotation to each of them", host))
 	}
 }

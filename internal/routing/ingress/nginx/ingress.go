@@ -46,6 +46,9 @@ type Ingress struct {
 	traffic      *trafficv1.TrafficPolicySpec // without body, error pages and rewrites
 	maxBody      uint64
 	errorCodes   []int32
+	intercepts   bool
+	headersFrom  string // the ConfigMap of custom-headers
+	denials      *block // see [leadingDenials]
 	canary       *canary
 
 	host *hostSettings // nil if there are none
@@ -73,6 +76,7 @@ func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Pro
 	r.readPaths()
 	r.readAccess()
 	r.readTraffic()
+	in.intercepts, in.headersFrom = r.intercepts(), r.headersFrom()
 	r.readHost()
 	r.checkAnnotations()
 	if !blocked.IsZero() {

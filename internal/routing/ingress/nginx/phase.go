@@ -10,6 +10,7 @@ import (
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/report"
 )
 
 // maxSearches limits the rewrites that select another location for one request. nginx allows 10, but each can
@@ -51,8 +52,18 @@ func (x *run) enter(s state, l *location) {
 	s.located = true
 	own := ptr.Deref(l.directives(), block{})
 	s.blocks = []*block{&own}
+	var err error
+	s.custom, err = x.customHeaders(s)
 	switch {
 	case l.kind != fromSnippet && l.ingress.denied, l.broken, own.unsupported:
+		x.emit(s, x.unavailable())
+		return
+	case err != nil:
+		x.fail(s, &statement{field: l.ingress.field(customHeaders)}, err)
+		return
+	case x.hidesOnAlias(l):
+		x.note(finding(report.ReasonUnsupportedSetting, expansion.FieldOf(x.first.name), 0,
+			"a rewrite leads to an Ingress in another namespace that lacks the alias %s, so those requests get 503", x.site.Host))
 		x.emit(s, x.unavailable())
 		return
 	case l.kind == addsSlash:

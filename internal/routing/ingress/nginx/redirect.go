@@ -40,6 +40,7 @@ func (r *reader) commonSnippet() *block {
 	first := len(r.in.findings)
 	p := snippetReader{reader: r, at: "spec.ingressClassName"}
 	b := p.read(r.in.class.Spec.CommonSnippet, false)
+	r.in.denials = leadingDenials(b)
 	if b != nil && len(b.statements) > 0 && b.statements[0].kind == returns && b.statements[0].status == 503 { // see [ReadConfigMap]
 		p.note(report.ReasonUnsupportedSetting, b.statements[0].line, "return 503 closes all paths; aetherctl migrate adds it for a restriction that it cannot convert")
 	}

@@ -68,6 +68,7 @@ func (x *run) direct(s state, status uint32, body string) expansion.Rule {
 	if in := s.at.ingress; s.entered && s.at.kind != fromSnippet && body == "" && slices.Contains(in.errorCodes, int32(status)) {
 		r.Policies = x.policies(in)
 		r.Traffic = &trafficv1.TrafficPolicySpec{ErrorPages: x.errorPages(in)}
+		x.describePages(s, &r)
 	}
 	return r
 }
@@ -95,6 +96,12 @@ func splitURL(v value) (to route.Redirect, rest value, ok bool) {
 
 // redirect answers with a redirect. withQuery appends the request's query.
 func (x *run) redirect(s state, st *statement, status uint32, target value, withQuery bool) {
+	if target.has(route.Argument, route.Cookie, route.Property) { // only a header can have these
+		target = target.withComputedQuery()
+		if withQuery {
+			target = target.thenQuery()
+		}
+	}
 	to, rest, split := splitURL(target)
 	to.Status = status
 	r := expansion.Rule{Filters: route.Filters{Redirect: &route.Redirect{Status: status}}}
@@ -185,6 +192,7 @@ func (x *run) responseHeaders(s state, status uint32) route.HeaderChange {
 	if s.withCORS && !x.usesCORSFilter(s) {
 		own.response = append(in.cors.responseHeaders(), own.response...)
 	}
+	own.response = append(own.response, s.custom...)
 	for i, h := range slices.Concat(own.response, own.added) {
 		v, usable := x.headerValue(s, h)
 		if _, isConstant := v.constant(); len(h.statuses) > 0 && status == 0 && !isConstant {
@@ -196,7 +204,7 @@ func (x *run) responseHeaders(s state, status uint32) route.HeaderChange {
 		}
 		switch {
 		case !usable:
-		case i >= len(own.response):
+		case i >= len(own.response), h.appends:
 			c.add(h.name, v, h.statuses)
 		case len(h.statuses) > 0:
 			c.Computed = append(c.Computed, route.ComputedHeader{Name: h.name, Value: v.parts(), Statuses: h.statuses})
@@ -218,11 +226,14 @@ func (x *run) headerValue(s state, h header) (value, bool) {
 		return constant(h.value), true
 	}
 	v, err := x.resolve(s.withIdentity(), strings.Join(strings.FieldsFunc(h.value, func(c rune) bool { return c == '\r' || c == '\n' }), " "))
+	v = v.withComputedQuery()
 	if err == nil && !v.computable() {
 		err = errors.New("a header cannot have a group of the path")
 	}
+	err = cmp.Or(err, s.checkQuery(v))
 	if err != nil {
 		x.note(finding(report.ReasonBehaviorDiffers, x.fieldOf(s, h.field), 0, "%v, so the header %s is omitted", err, h.name))
+		return nil, false
 	}
-	return v, err == nil
+	return v, true
 }

@@ -36,6 +36,7 @@ type state struct {
 	at        *location
 	entered   bool     // at has been entered, after the server's statements
 	blocks    []*block // the nested location and the last if of at, whose settings apply
+	custom    []header // the custom-headers of at
 	withCORS  bool
 	located   bool // the current path is one of at
 	excepted  bool // the method is not one that limit_except lists
@@ -65,12 +66,14 @@ func (x *run) expand(l *location) []expansion.Rule {
 	}
 	x.budget += 4 * stepsPerRule // only snippets need a limit
 	x.verifyClient(s, func(s state) {
-		x.execute(s, slices.Concat(server.statements, x.server.appRoot), func(s state) {
-			if s.rewritten {
-				x.search(s)
-			} else {
-				x.enter(s, l)
-			}
+		x.denyFirst(s, func(s state) {
+			x.execute(s, slices.Concat(server.statements, x.server.appRoot), func(s state) {
+				if s.rewritten {
+					x.search(s)
+				} else {
+					x.enter(s, l)
+				}
+			})
 		})
 	})
 	if x.budget < 0 {

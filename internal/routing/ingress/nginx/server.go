@@ -24,6 +24,7 @@ type Server struct {
 	snippetOwner key.Name
 	appRoot      []statement
 	clients      *clients
+	aliases      *aliases
 
 	contested map[claim]key.Name // the owners of the paths that several Ingresses have
 	doubled   map[string]bool    // the texts that are both an Exact and a Prefix path
@@ -59,6 +60,7 @@ func Merge(host string, members []*Ingress) *Server {
 			continue
 		}
 		s.addSettings(in, host)
+		s.addAliases(in, host)
 		// Unknown hosts go to the oldest Ingress that has only a default backend.
 		if fallback == nil || host == hostname.Any && len(fallback.object.Spec.Rules) > 0 && len(in.object.Spec.Rules) == 0 {
 			fallback = in

@@ -258,7 +258,7 @@ func (r snippetReader) statement(b *block, d *crossplane.Directive, in context) 
 		}
 	default:
 		s.body = r.block(d.Block, in, "the requests that meet its condition")
-		if err = s.readTest(d.Args); err != nil && !s.body.restricts() && len(s.body.statements) == 0 {
+		if err = s.readTest(d.Args); err != nil && s.isOptional() {
 			r.note(report.ReasonBehaviorDiffers, d.Line, "if: %v, so its block is skipped", err)
 			return nil
 		}

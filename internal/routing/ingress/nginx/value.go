@@ -89,7 +89,9 @@ func (v value) mayBeEmpty() bool {
 }
 
 func (v value) reads(header string) bool {
-	return slices.ContainsFunc(v, func(p part) bool { return p.Kind != route.Text && p.Text == header })
+	return slices.ContainsFunc(v, func(p part) bool {
+		return (p.Kind == route.RequestHeader || p.Kind == route.ResponseHeader) && p.Text == header
+	})
 }
 
 // template converts a value into the template of a rewrite or redirect, and returns the pattern whose groups it has.
@@ -144,11 +146,11 @@ var variables = map[string]func(*run, state) value{
 	"http_x_forwarded_for": reads("x-original-forwarded-for"), "http_x_forwarded_host": reads("x-original-forwarded-host"),
 	"pass_port": reads("x-forwarded-port"), "pass_access_scheme": (*run).clientScheme,
 	"scheme": overTLS("https", "http"), "https": overTLS("on", ""), "server_port": overTLS("443", "80"),
-	"remote_addr":       func(*run, state) value { return value{{Part: route.Part{Kind: route.ClientAddress}}} },
-	"namespace":         func(_ *run, s state) value { return constant(s.at.ingress.object.Namespace) },
-	"ingress_name":      func(_ *run, s state) value { return constant(s.at.ingress.object.Name) },
-	"service_name":      func(_ *run, s state) value { return constant(s.at.backend.Service.Name) },
-	"proxy_host":        upstreamName,
+	"remote_addr":  func(*run, state) value { return value{{Part: route.Part{Kind: route.ClientAddress}}} },
+	"namespace":    func(_ *run, s state) value { return constant(s.at.ingress.object.Namespace) },
+	"ingress_name": func(_ *run, s state) value { return constant(s.at.ingress.object.Name) },
+	"service_name": func(_ *run, s state) value { return constant(s.at.backend.Service.Name) },
+	"proxy_host":   upstreamName, "proxy_upstream_name": upstreamName,
 	"service_port":      servicePort,
 	"location_path":     func(_ *run, s state) value { return constant(cmp.Or(s.at.text, "/")) },
 	"ssl_client_verify": ofCertificate(verifyHeader), "ssl_client_s_dn": ofCertificate(subjectHeader), "ssl_client_i_dn": ofCertificate("ssl-client-issuer-dn"),
@@ -239,7 +241,8 @@ func isReserved(name string) bool {
 // testable reports whether a condition can test a variable.
 func testable(name string) bool {
 	_, known := variables[name]
-	return !slices.Contains([]string{"remote_addr", "args", "query_string"}, name) && (known || !foreign.MatchString(name))
+	p, ofRequest := requestPart(name)
+	return known || ofRequest && p.Kind != route.Property || !foreign.MatchString(name)
 }
 
 var variableSyntax = regexp.MustCompile(`\$is_args\$(?:args|query_string)\b|\$(?:([1-9])|(\w+)|\{(\w+)\})`)
@@ -281,6 +284,10 @@ func (x *run) variable(s state, name string) (value, error) {
 			return value{{Part: route.Part{Kind: route.ResponseHeader, Text: headerName(header)}}}, nil
 		}
 	}
+	if p, known := requestPart(name); known {
+		v := value{{Part: p}}
+		return v, s.checkQuery(v)
+	}
 	if x.defines(s, name) {
 		return nil, nil
 	}
@@ -308,7 +315,7 @@ func (g groups) value(n int) (value, error) {
 	case n < 1 || n > len(g.values):
 		return nil, nil
 	case g.unknown:
-		return nil, fmt.Errorf("$%d comes from an expression on a header or on a rewritten path", n)
+		return nil, fmt.Errorf("$%d comes from an expression on a header, on the query or on a rewritten path", n)
 	}
 	return g.values[n-1], nil
 }
