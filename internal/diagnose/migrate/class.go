@@ -84,6 +84,9 @@ func (x *class) apply(spec *configv1.IngressParametersSpec) {
 	if len(own.NoTLSRedirectPaths) > 0 {
 		spec.NoTLSRedirectPaths = own.NoTLSRedirectPaths
 	}
+	if len(spec.AllowedResponseHeaders) == 0 {
+		spec.AllowedResponseHeaders = own.AllowedResponseHeaders
+	}
 	defaults := map[string]string{}
 	maps.Copy(defaults, spec.DefaultAnnotations)
 	maps.Copy(defaults, own.DefaultAnnotations)

@@ -49,6 +49,9 @@ type Ingress struct {
 	maxBody      uint64
 	streams      bool // request bodies are not buffered
 	errorCodes   []int32
+	intercepts   bool
+	headersFrom  string // the ConfigMap of custom-headers
+	denials      *block // see [leadingDenials]
 	canary       *canary
 
 	host *hostSettings // nil if there are none
@@ -76,6 +79,7 @@ func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Pro
 	r.readPaths()
 	r.readAccess()
 	r.readTraffic()
+	in.intercepts, in.headersFrom = r.intercepts(), r.headersFrom()
 	r.readHost()
 	r.checkAnnotations()
 	if !blocked.IsZero() {
