@@ -46,13 +46,27 @@ const (
 	IngressDialectNginx    IngressDialect = "IngressNginx"
 )
 
+// AnnotationRisk is the risk that ingress-nginx assigns to an annotation.
+//
+// +kubebuilder:validation:Enum=Low;Medium;High;Critical
+type AnnotationRisk string
+
+// Values of AnnotationRisk, in rising order.
+const (
+	AnnotationRiskLow      AnnotationRisk = "Low"
+	AnnotationRiskMedium   AnnotationRisk = "Medium"
+	AnnotationRiskHigh     AnnotationRisk = "High"
+	AnnotationRiskCritical AnnotationRisk = "Critical"
+)
+
 // IngressParametersSpec holds the settings of an IngressClass.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.annotationPrefix) || has(self.defaultAnnotations) || has(self.commonSnippet) || has(self.strictTransportSecurity))",message="annotationPrefix, defaultAnnotations, commonSnippet and strictTransportSecurity require the dialect IngressNginx"
+// +kubebuilder:validation:XValidation:rule="has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.allowSnippets) || has(self.maxAnnotationRisk) || has(self.allowCrossNamespaceResources))",message="allowSnippets, maxAnnotationRisk and allowCrossNamespaceResources require the dialect IngressNginx"
 type IngressParametersSpec struct {
 	// Gateway in this namespace that supplies the address, proxies, listeners and default certificate. It serves
-	// the Ingresses of all watched namespaces, whatever its allowedRoutes says.
+	// the Ingresses of all selected namespaces, whatever its allowedRoutes says.
 	// +required
 	GatewayRef IngressGatewayReference `json:"gatewayRef"`
 
@@ -73,13 +87,25 @@ type IngressParametersSpec struct {
 	// +optional
 	ServeWithoutClass bool `json:"serveWithoutClass,omitempty"`
 
+	// Namespaces whose Ingresses are served. The others are left to another controller. Default: all watched namespaces.
+	// +optional
+	NamespaceSelector *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
+
 	// Whether to write the Gateway's addresses to the status of each Ingress. external-dns then moves its records.
 	// Default true.
 	// +optional
 	PublishStatus *bool `json:"publishStatus,omitempty"`
 
-	// Service in this namespace that receives the unmatched requests for the hosts of Ingresses. In the dialect
-	// IngressNginx, it also supplies error pages. By default, those requests get 404.
+	// IP addresses or DNS names that the status of each Ingress gets in place of the Gateway's addresses.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=253
+	// +kubebuilder:validation:items:Pattern=`^(((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])\.){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])|([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?|([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z]([-a-z0-9]*[a-z0-9])?)$`
+	PublishAddresses []string `json:"publishAddresses,omitempty"`
+
+	// Service that receives the unmatched requests for the hosts of Ingresses. In the dialect IngressNginx, it also
+	// answers unknown hosts and supplies error pages. By default, those requests get 404.
 	// +optional
 	DefaultBackend *IngressDefaultBackend `json:"defaultBackend,omitempty"`
 
@@ -95,6 +121,20 @@ type IngressParametersSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(name, !name.contains('/'))",message="write the names without the prefix"
 	// +kubebuilder:validation:XValidation:rule="!('auth-secret' in self || 'auth-tls-secret' in self || 'canary' in self)",message="auth-secret, auth-tls-secret and canary cannot have a default"
 	DefaultAnnotations map[string]string `json:"defaultAnnotations,omitempty"`
+
+	// Whether the snippet annotations of Ingresses apply. If false, an Ingress is served without its snippets, even
+	// those that restrict access. commonSnippet and defaultAnnotations still apply. Default true.
+	// +optional
+	AllowSnippets *bool `json:"allowSnippets,omitempty"`
+
+	// An Ingress that has an annotation of a higher risk is not served. Snippets are Critical. Default Critical.
+	// +optional
+	MaxAnnotationRisk AnnotationRisk `json:"maxAnnotationRisk,omitempty"`
+
+	// Lets the annotations of every Ingress use the Secrets and ConfigMaps of all watched namespaces, without a
+	// ReferenceGrant.
+	// +optional
+	AllowCrossNamespaceResources bool `json:"allowCrossNamespaceResources,omitempty"`
 
 	// nginx directives that follow the configuration-snippet of every Ingress.
 	// +optional
@@ -116,11 +156,16 @@ type IngressGatewayReference struct {
 	Name gatewayv1.ObjectName `json:"name"`
 }
 
-// IngressDefaultBackend names a Service port in the namespace of the IngressParameters.
+// IngressDefaultBackend names a Service port.
 type IngressDefaultBackend struct {
 	// Name of the Service.
 	// +required
 	Name gatewayv1.ObjectName `json:"name"`
+
+	// Namespace of the Service. Default: that of the IngressParameters. Any other needs a ReferenceGrant from the kind
+	// IngressParameters.
+	// +optional
+	Namespace gatewayv1.Namespace `json:"namespace,omitempty"`
 
 	// Port of the Service. Default: its first port.
 	// +optional

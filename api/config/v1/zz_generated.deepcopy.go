@@ -1220,10 +1220,20 @@ func (in *IngressParametersSpec) DeepCopyInto(out *IngressParametersSpec) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.NamespaceSelector != nil {
+		in, out := &in.NamespaceSelector, &out.NamespaceSelector
+		*out = new(metav1.LabelSelector)
+		(*in).DeepCopyInto(*out)
+	}
 	if in.PublishStatus != nil {
 		in, out := &in.PublishStatus, &out.PublishStatus
 		*out = new(bool)
 		**out = **in
+	}
+	if in.PublishAddresses != nil {
+		in, out := &in.PublishAddresses, &out.PublishAddresses
+		*out = make([]string, len(*in))
+		copy(*out, *in)
 	}
 	if in.DefaultBackend != nil {
 		in, out := &in.DefaultBackend, &out.DefaultBackend
@@ -1236,6 +1246,11 @@ func (in *IngressParametersSpec) DeepCopyInto(out *IngressParametersSpec) {
 		for key, val := range *in {
 			(*out)[key] = val
 		}
+	}
+	if in.AllowSnippets != nil {
+		in, out := &in.AllowSnippets, &out.AllowSnippets
+		*out = new(bool)
+		**out = **in
 	}
 	if in.StrictTransportSecurity != nil {
 		in, out := &in.StrictTransportSecurity, &out.StrictTransportSecurity

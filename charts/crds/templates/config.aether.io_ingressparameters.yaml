@@ -65,6 +65,16 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: set
+              allowCrossNamespaceResources:
+                description: |-
+                  Lets the annotations of every Ingress use the Secrets and ConfigMaps of all watched namespaces, without a
+                  ReferenceGrant.
+                type: boolean
+              allowSnippets:
+                description: |-
+                  Whether the snippet annotations of Ingresses apply. If false, an Ingress is served without its snippets, even
+                  those that restrict access. commonSnippet and defaultAnnotations still apply. Default true.
+                type: boolean
               annotationPrefix:
                 description: Prefix of the annotations, without the slash. Default
                   nginx.ingress.kubernetes.io.
@@ -91,13 +101,21 @@ spec:
                     || ''canary'' in self)'
               defaultBackend:
                 description: |-
-                  Service in this namespace that receives the unmatched requests for the hosts of Ingresses. In the dialect
-                  IngressNginx, it also supplies error pages. By default, those requests get 404.
+                  Service that receives the unmatched requests for the hosts of Ingresses. In the dialect IngressNginx, it also
+                  answers unknown hosts and supplies error pages. By default, those requests get 404.
                 properties:
                   name:
                     description: Name of the Service.
                     maxLength: 253
                     minLength: 1
+                    type: string
+                  namespace:
+                    description: |-
+                      Namespace of the Service. Default: that of the IngressParameters. Any other needs a ReferenceGrant from the kind
+                      IngressParameters.
+                    maxLength: 63
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     type: string
                   port:
                     description: 'Port of the Service. Default: its first port.'
@@ -119,7 +137,7 @@ spec:
               gatewayRef:
                 description: |-
                   Gateway in this namespace that supplies the address, proxies, listeners and default certificate. It serves
-                  the Ingresses of all watched namespaces, whatever its allowedRoutes says.
+                  the Ingresses of all selected namespaces, whatever its allowedRoutes says.
                 properties:
                   name:
                     description: Name of the Gateway.
@@ -129,6 +147,72 @@ spec:
                 required:
                 - name
                 type: object
+              maxAnnotationRisk:
+                description: An Ingress that has an annotation of a higher risk is
+                  not served. Snippets are Critical. Default Critical.
+                enum:
+                - Low
+                - Medium
+                - High
+                - Critical
+                type: string
+              namespaceSelector:
+                description: 'Namespaces whose Ingresses are served. The others are
+                  left to another controller. Default: all watched namespaces.'
+                properties:
+                  matchExpressions:
+                    description: matchExpressions is a list of label selector requirements.
+                      The requirements are ANDed.
+                    items:
+                      description: |-
+                        A label selector requirement is a selector that contains values, a key, and an operator that
+                        relates the key and values.
+                      properties:
+                        key:
+                          description: key is the label key that the selector applies
+                            to.
+                          type: string
+                        operator:
+                          description: |-
+                            operator represents a key's relationship to a set of values.
+                            Valid operators are In, NotIn, Exists and DoesNotExist.
+                          type: string
+                        values:
+                          description: |-
+                            values is an array of string values. If the operator is In or NotIn,
+                            the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                            the values array must be empty. This array is replaced during a strategic
+                            merge patch.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - key
+                      - operator
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  matchLabels:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                      map is equivalent to an element of matchExpressions, whose key field is "key", the
+                      operator is "In", and the values array contains only "value". The requirements are ANDed.
+                    type: object
+                type: object
+                x-kubernetes-map-type: atomic
+              publishAddresses:
+                description: IP addresses or DNS names that the status of each Ingress
+                  gets in place of the Gateway's addresses.
+                items:
+                  maxLength: 253
+                  pattern: ^(((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])\.){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])|([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?|([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z]([-a-z0-9]*[a-z0-9])?)$
+                  type: string
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: set
               publishStatus:
                 description: |-
                   Whether to write the Gateway's addresses to the status of each Ingress. external-dns then moves its records.
@@ -153,6 +237,10 @@ spec:
                 require the dialect IngressNginx
               rule: has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.annotationPrefix)
                 || has(self.defaultAnnotations) || has(self.commonSnippet) || has(self.strictTransportSecurity))
+            - message: allowSnippets, maxAnnotationRisk and allowCrossNamespaceResources
+                require the dialect IngressNginx
+              rule: has(self.dialect) && self.dialect == 'IngressNginx' || !(has(self.allowSnippets)
+                || has(self.maxAnnotationRisk) || has(self.allowCrossNamespaceResources))
         required:
         - spec
         type: object

@@ -59,6 +59,8 @@ type Config struct {
 	Assumed Assumption
 	// Planned replaces the IngressClasses that are assumed for the controllers of ingress-nginx.
 	Planned []Assumption
+	// Controllers is the result of [Controllers], if the caller has it. The controllers are then not read again.
+	Controllers *[]*ingressnginx.Controller
 	// Choices holds what the user states about those controllers.
 	Choices ingressnginx.Choices
 	// FetchConfigMap returns a whole ConfigMap of a cluster, or nil. Without it, a cluster's controllers are not read.

@@ -37,6 +37,9 @@ type VerdictCounts struct {
 // ingressStatus reports the causes in the status of an Ingress.
 func (a *analysis) ingressStatus(k object.Key, causes []report.Cause) {
 	for _, cause := range causes {
+		if cause.Type == string(gatewayv1.RouteConditionAccepted) && cause.Reason == string(gatewayv1.RouteReasonUnsupportedValue) { // an annotation is too risky
+			cause.Type, cause.Reason = string(gatewayv1.RouteConditionPartiallyInvalid), report.ReasonUnsupportedSetting
+		}
 		if as, own := code.Of(a.codes, code.Condition{Kind: object.Ingress, Type: cause.Type, Reason: cause.Reason}); own {
 			a.report(k, as.ID, cause.Path, "%s", cause.Message)
 		} else { // the reasons for backends and quotas are those of routes

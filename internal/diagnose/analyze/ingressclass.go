@@ -31,7 +31,7 @@ type Assumption struct {
 	Disabled bool
 	// Classes holds the sorted class names of an entry of Config.Planned. "" stands for no class.
 	Classes []string
-	// Namespace holds the parameters, the Gateway and the default backend. The default is the release namespace.
+	// Namespace holds the parameters and the Gateway. The default is the release namespace.
 	Namespace string
 	// Ingress is the class's parameters. The analysis sets the classes to serve. The default dialect is IngressNginx.
 	// If gatewayRef names a Gateway of the input, that Gateway is used with its own parameters.
@@ -87,14 +87,14 @@ func gatewayOf(parameters object.Key, spec *configv1.IngressParametersSpec) obje
 }
 
 // assumeIngressClass creates stubs that serve the Ingresses of ingress-nginx, and reports those of other controllers.
-func (a *analysis) assumeIngressClass(served func(object.Key) bool) {
+func (a *analysis) assumeIngressClass(served func(class string) bool) {
 	names := map[string]bool{}
 	for _, k := range a.keysOf(object.Ingress) {
 		o := a.objects[k].(*networkingv1.Ingress)
 		name := ingress.ClassName(o)
 		class, known := a.objects[object.Key{Kind: object.IngressClass, Name: name}].(*networkingv1.IngressClass)
 		switch {
-		case served(k):
+		case served(name):
 		case known && !ingressnginx.IsClass(class, a.controllers):
 			a.report(k, code.IngressOfAnother, classPath(o), "is not analyzed, because IngressClass %s belongs to the controller %s", name, class.Spec.Controller)
 		case a.c.Assumed.Disabled || a.c.Standalone:
@@ -185,7 +185,18 @@ func (a *analysis) stubParameters(k object.Key, as Assumption) *configv1.Ingress
 	o.Spec.Dialect = cmp.Or(o.Spec.Dialect, configv1.IngressDialectNginx)
 	o.Spec.GatewayRef.Name = cmp.Or(o.Spec.GatewayRef.Name, gatewayv1.ObjectName(a.freeKey(object.Gateway, k.Namespace, assumedName).Name))
 	a.putStub(k, o)
+	if b := o.Spec.DefaultBackend; b != nil && b.Namespace != "" {
+		a.putStub(a.freeKey(object.ReferenceGrant, string(b.Namespace), assumedName), DefaultBackendGrant(k.Namespace, b))
+	}
 	return &o.Spec
+}
+
+// DefaultBackendGrant returns an unnamed ReferenceGrant for the default backend of IngressParameters in a namespace.
+func DefaultBackendGrant(namespace string, b *configv1.IngressDefaultBackend) *gatewayv1.ReferenceGrant {
+	return &gatewayv1.ReferenceGrant{Spec: gatewayv1.ReferenceGrantSpec{
+		From: []gatewayv1.ReferenceGrantFrom{{Group: configv1.GroupName, Kind: configv1.KindIngressParameters, Namespace: gatewayv1.Namespace(namespace)}},
+		To:   []gatewayv1.ReferenceGrantTo{{Kind: gatewayv1.Kind(object.Service), Name: &b.Name}},
+	}}
 }
 
 func (as Assumption) gatewayParameters() *configv1.GatewayParametersSpec {

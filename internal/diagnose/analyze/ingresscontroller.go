@@ -23,6 +23,9 @@ func Controllers(c Config, documents []Document) ([]*ingressnginx.Controller, er
 }
 
 func (a *analysis) findControllers() ([]*ingressnginx.Controller, error) {
+	if a.c.Controllers != nil {
+		return *a.c.Controllers, nil
+	}
 	if a.c.Standalone || a.c.Live && a.c.FetchConfigMap == nil {
 		return nil, nil
 	}
@@ -61,7 +64,7 @@ func (a *analysis) readControllers() (err error) {
 			}
 		}
 	}
-	a.lintSharedGateways()
+	a.lintServingClasses()
 	return nil
 }
 
@@ -71,13 +74,16 @@ func (a *analysis) locate(k object.Key, f Finding) Finding {
 	return cmp.Or(a.documents[k], a.controllerDocuments[k], &Document{}).locate(f)
 }
 
-// lintSharedGateways reports a Gateway that serves the classes of two controllers.
-func (a *analysis) lintSharedGateways() {
+// lintServingClasses reports lost limits, and a Gateway that serves the classes of two controllers.
+func (a *analysis) lintServingClasses() {
 	first := map[object.Key]*ingressnginx.Controller{}
 	for _, k := range a.keysOf(object.IngressParameters) {
 		p := a.objects[k].(*configv1.IngressParameters)
 		gw := gatewayOf(k, &p.Spec)
 		for _, c := range a.controllers {
+			if c.ServedBy(p) {
+				a.lintLimits(k, c)
+			}
 			switch {
 			case !c.ServedBy(p):
 			case first[gw] == nil:
@@ -86,6 +92,13 @@ func (a *analysis) lintSharedGateways() {
 				a.report(k, code.ControllerDiffers, "spec.additionalClasses", "%s serves the hosts of both %s and %s at one address; give each controller its own Gateway", gw, first[gw].Key(), c.Key())
 			}
 		}
+	}
+}
+
+// lintLimits reports parameters that serve the classes of a controller without its limits.
+func (a *analysis) lintLimits(k object.Key, c *ingressnginx.Controller) {
+	for _, field := range c.Limit(a.objects[k].(*configv1.IngressParameters).Spec.DeepCopy()) {
+		a.report(k, code.ControllerDiffers, "spec."+field, "allows more than %s does; aetherctl migrate --configmap %s prints the value", c.Key(), c.ConfigMap)
 	}
 }
 

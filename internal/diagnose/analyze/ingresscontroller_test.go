@@ -25,15 +25,15 @@ func aController(flag, data string) string {
 
 func theControllerFindings(t *testing.T) []analyze.Finding {
 	t.Helper()
-	return run(t, config(code.Anywhere), aController("--watch-namespace=other, --default-ssl-certificate=edge/star", "")+anIngress("shop", "office"))
+	return run(t, config(code.Anywhere), aController("--disable-catch-all, --default-ssl-certificate=edge/star", "")+anIngress("shop", "office", "ssl-passthrough: 'true'"))
 }
 
 func TestControllerDecidesTheVerdictOfAnIngress(t *testing.T) {
 	for name, c := range map[string]struct{ flag, data, annotation, want string }{
 		"any controller name": {"", "", "ssl-redirect: 'true'", "identical"},
 		"another prefix":      {"--annotations-prefix=example.org", "", "auth-type: digest", "identical"},
-		"another namespace":   {"--watch-namespace=other", "", "ssl-redirect: 'true'", "different: metadata.namespace"},
-		"a forbidden snippet": {"", "", "server-snippet: 'deny all;'", "different: server-snippet"},
+		"an ignored snippet":  {"", "annotations-risk-level: Critical", "server-snippet: 'deny all;'", "identical"},
+		"a forbidden snippet": {"", "", "server-snippet: 'deny all;'", "unsupported: server-snippet"},
 		"a firewall":          {"", "enable-modsecurity: 'true'", "ssl-redirect: 'true'", "unsupported: the controller's data[enable-modsecurity]"},
 		"a skipped block list": {
 			"", "block-referers: spam, allow-snippet-annotations: 'true', annotations-risk-level: Critical", "configuration-snippet: 'rewrite /a /b break;'", "different: configuration-snippet",
@@ -66,7 +66,7 @@ func theServedClassFindings(t *testing.T) []analyze.Finding {
 }
 
 func TestFixesResolveTheFindingsForServedClasses(t *testing.T) {
-	fixed := strings.Replace(servedOnNodePorts(), "[nginx]", "[nginx], publishStatus: false", 1) +
+	fixed := strings.Replace(servedOnNodePorts(), "[nginx]", "[nginx], publishAddresses: [192.0.2.1]", 1) +
 		"---\n{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}, spec: {controller: k8s.io/ingress-nginx}}\n"
 	if found := codes(run(t, config(code.Cluster), fixed)); slices.Contains(found, code.IngressClassMissing) || slices.Contains(found, code.IngressClusterIP) {
 		t.Errorf("got %v", found)

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 
+	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
@@ -50,12 +51,17 @@ func (a *analysis) readIngresses() {
 		graph.Read(read)
 	}
 	inspect(func(c *incremental.Node) {
-		a.assumeIngressClass(func(k object.Key) bool { return ingresses.Class(c, key.NameOf(k)) != nil })
-	}, object.Ingress, object.IngressClass, object.IngressParameters)
+		a.assumeIngressClass(func(name string) bool { return ingresses.ClassNamed(c, name) != nil })
+	}, object.Namespace, object.Ingress, object.IngressClass, object.IngressParameters)
 	inspect(func(c *incremental.Node) {
 		for _, k := range keys {
-			if class := ingresses.Class(c, key.NameOf(k)); class != nil && class.Invalid == "" {
-				o, w := a.objects[k].(*networkingv1.Ingress), &ingressWalk{a: a, from: k}
+			o := a.objects[k].(*networkingv1.Ingress)
+			switch class := ingresses.ClassNamed(c, ingress.ClassName(o)); {
+			case class == nil || class.Invalid != "":
+			case ingresses.Class(c, key.NameOf(k)) == nil:
+				a.report(k, code.IngressOfAnother, "metadata.namespace", "is not analyzed, because its class does not select namespace %s, or the input lacks that Namespace", k.Namespace)
+			case ingresses.Rejection(c, key.NameOf(k)).IsZero():
+				w := &ingressWalk{a: a, from: k}
 				w.spec(&o.Spec)
 				w.expand(ingresses.Expander(c, o, w.env()))
 				a.refs = append(a.refs, w.found...)
@@ -135,7 +141,7 @@ func (w *ingressWalk) env() expansion.Env {
 			return max(b.Port, 1), condition.Problem{}
 		},
 		CAProblem: func(n key.Name) string {
-			if n.Namespace == w.from.Namespace {
+			if slices.Contains(ingress.Credentials(w.a.objects[w.from]), n.Object(object.Secret)) {
 				w.secret(annotationsPath, n, anyCertificate)
 			}
 			return ""
@@ -162,7 +168,7 @@ func (w *ingressWalk) expand(e expansion.Expander) {
 			if rule.Options.UserPerEntry {
 				use = passwordEntries
 			}
-			w.secret(cmp.Or(rule.Fields["basic"], annotationsPath), key.Name{Namespace: w.from.Namespace, Name: string(rule.Auth.Basic.SecretRef.Name)}, use)
+			w.secret(cmp.Or(rule.Fields["basic"], annotationsPath), key.Name{Namespace: cmp.Or(rule.Options.SecretNamespace, w.from.Namespace), Name: string(rule.Auth.Basic.SecretRef.Name)}, use)
 		}
 	}
 }

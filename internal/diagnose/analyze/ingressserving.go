@@ -28,15 +28,15 @@ func (a *analysis) lintServedClasses() {
 				a.report(k, code.IngressClassMissing, "spec.additionalClasses", "Ingresses name the class %s, which has no IngressClass, so the webhook of another controller may reject them; create it", name)
 			}
 		}
-		if gw := gatewayOf(k, spec); ptr.Deref(spec.PublishStatus, true) && a.hasNodePortService(key.NameOf(gw)) {
-			a.report(k, code.IngressClusterIP, "spec.publishStatus", "%s has a NodePort Service, so Ingresses get its cluster IP as their address, and external-dns publishes that", gw)
+		if gw := gatewayOf(k, spec); ptr.Deref(spec.PublishStatus, true) && len(spec.PublishAddresses) == 0 && a.lacksLoadBalancer(key.NameOf(gw)) {
+			a.report(k, code.IngressClusterIP, "spec.publishStatus", "%s has no load balancer, so Ingresses get its cluster IP as their address, and external-dns publishes that; set publishAddresses", gw)
 		}
 	}
 }
 
-func (a *analysis) hasNodePortService(gateway key.Name) bool {
+func (a *analysis) lacksLoadBalancer(gateway key.Name) bool {
 	for _, o := range a.objects {
-		if s, is := o.(*corev1.Service); is && s.Spec.Type == corev1.ServiceTypeNodePort && s.Annotations[infra.GatewayAnnotation] == gateway.String() {
+		if s, is := o.(*corev1.Service); is && s.Spec.Type != corev1.ServiceTypeLoadBalancer && s.Annotations[infra.GatewayAnnotation] == gateway.String() {
 			return true
 		}
 	}

@@ -56,16 +56,14 @@ func (c *Controller) readConfigMap() error {
 	}
 	c.data = o.Data
 	c.release = cmp.Or(c.release, o.Labels[releaseLabel])
-	kept := maps.Clone(o.Data)
+	kept := c.versionDefaults()
+	maps.Copy(kept, o.Data)
 	for _, name := range c.in.IgnoredKeys {
 		delete(kept, name)
 	}
 	c.Settings = nginx.ReadConfigMap(kept, c.in.fetch)
 	for _, p := range c.Settings.Findings {
 		c.report(effectOf(p.Reason), place{c.ConfigMap.Object(object.ConfigMap), p.Field}, "%s", p.Message)
-	}
-	if by, _ := c.forbidsSnippets(); by != "" && c.data[by] == "" {
-		c.report(Harmless, place{object: c.Key()}, "the default of %s forbids snippets, but Aether applies those of new Ingresses; forbid them with an admission policy", by)
 	}
 	return nil
 }

@@ -27,6 +27,10 @@ type Controller struct {
 	Service            key.Name // zero if it is not in the input
 	Streams            []Stream
 	Findings           []Finding
+	// PrivateBy holds the fields of the Service that may keep its load balancer private, and that a Gateway does not get.
+	PrivateBy []string
+	// HostValues holds the Helm values, below sharedProxy, that replace the controller's host ports.
+	HostValues []string
 
 	in        *input
 	pod       *corev1.Pod // nil without a workload

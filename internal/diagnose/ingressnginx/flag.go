@@ -2,14 +2,19 @@ package ingressnginx
 
 import (
 	"fmt"
+	"maps"
+	"net/netip"
 	"path"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/util/validation"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 )
@@ -21,7 +26,8 @@ type flag struct {
 	field string // empty if the flag is not given
 }
 
-func defaultFlags() map[string]flag {
+// defaultFlags returns the flags of the catalog. Callers must not change the map.
+var defaultFlags = sync.OnceValue(func() map[string]flag {
 	all := map[string]flag{}
 	for _, s := range nginx.Catalog() {
 		if s.Kind == nginx.ControllerFlag {
@@ -29,7 +35,7 @@ func defaultFlags() map[string]flag {
 		}
 	}
 	return all
-}
+})
 
 func (c *Controller) at(name string) place { return place{c.Key(), c.flags[name].field} }
 
@@ -84,7 +90,7 @@ var shortVerbosity = regexp.MustCompile(`^-v\d+$`)
 
 // parseFlags reads --name=value, --name value, and --name for a boolean. The last value of a flag counts.
 func (c *Controller) parseFlags() {
-	c.flags = defaultFlags()
+	c.flags = maps.Clone(defaultFlags())
 	for rest := c.arguments(); len(rest) > 0; rest = rest[1:] {
 		word := rest[0]
 		at := place{c.Workload, word.field}
@@ -156,8 +162,38 @@ func (c *Controller) convertFlags() {
 	case prefix.value != prefix.Default:
 		c.Settings.Ingress.AnnotationPrefix = prefix.value
 	}
+	c.convertNamespaces()
+	c.convertAddresses()
+	c.convertDefaultBackend()
 	c.DefaultCertificate = c.reference("default-ssl-certificate")
 	if c.DefaultCertificate != (key.Name{}) {
 		c.report(Converted, c.at("default-ssl-certificate"), "--default-ssl-certificate: the Gateway's HTTPS listener needs Secret %s", c.DefaultCertificate)
+	}
+}
+
+func (c *Controller) convertAddresses() {
+	const name = "publish-status-address"
+	list := &c.Settings.Ingress.PublishAddresses
+	for address := range strings.SplitSeq(strings.ToLower(c.flags[name].value), ",") {
+		address = strings.TrimSpace(address)
+		_, err := netip.ParseAddr(address)
+		switch {
+		case address == "", variable.MatchString(address), slices.Contains(*list, address):
+		case err != nil && len(validation.IsDNS1123Subdomain(address)) > 0:
+			c.report(Differs, c.at(name), "--%s: %q is not converted, because it is neither an IP address nor a DNS name", name, address)
+		default:
+			*list = append(*list, address)
+		}
+	}
+	if len(*list) > 0 {
+		c.report(Converted, c.at(name), "--%s: the IngressParameters need publishAddresses", name)
+	}
+}
+
+func (c *Controller) convertDefaultBackend() {
+	const name = "default-backend-service"
+	if n := c.reference(name); n != (key.Name{}) {
+		c.Settings.Ingress.DefaultBackend = &configv1.IngressDefaultBackend{Namespace: gatewayv1.Namespace(n.Namespace), Name: gatewayv1.ObjectName(n.Name)}
+		c.report(Converted, c.at(name), "--%s: the IngressParameters need Service %s as defaultBackend", name, n)
 	}
 }

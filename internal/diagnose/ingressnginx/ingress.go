@@ -8,12 +8,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/version"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/ingress/nginx"
 )
 
 // ingressCheck compares what a controller and a class of Aether do with one Ingress.
@@ -25,6 +24,9 @@ type ingressCheck struct {
 
 // Check returns the differences that the controller's settings cause for an Ingress of its classes.
 func (c *Controller) Check(o *networkingv1.Ingress) []Finding {
+	if c.skips(o.Namespace) {
+		return nil
+	}
 	x := &ingressCheck{c: c, o: o}
 	x.snippets()
 	x.blockLists()
@@ -63,20 +65,8 @@ func (x *ingressCheck) class() {
 }
 
 func (x *ingressCheck) namespace() {
-	const field = "metadata.namespace"
-	if only := x.c.flags["watch-namespace"].value; only != "" && only != x.o.Namespace {
-		x.ignored(field, "--watch-namespace="+only)
-	}
-	text := x.c.flags["watch-namespace-selector"].value
-	selector, err := labels.Parse(text)
-	switch namespace := x.c.in.Objects[object.Key{Kind: object.Namespace, Name: x.o.Namespace}]; {
-	case text == "":
-	case err != nil:
-		x.report(Exposes, field, "%s may ignore the Ingress, because its --watch-namespace-selector cannot be read: %v", x.c.Key(), err)
-	case namespace == nil:
-		x.report(Exposes, field, "whether --watch-namespace-selector of %s selects the Ingress is unknown; add Namespace %s to the input", x.c.Key(), x.o.Namespace)
-	case !selector.Matches(labels.Set(namespace.GetLabels())):
-		x.ignored(field, "--watch-namespace-selector="+text)
+	if x.c.flags["watch-namespace-selector"].value != "" && x.c.in.Objects[object.Key{Kind: object.Namespace, Name: x.o.Namespace}] == nil {
+		x.report(Unknown, "metadata.namespace", "whether --watch-namespace-selector of %s selects the Ingress is unknown; add Namespace %s to the input", x.c.Key(), x.o.Namespace)
 	}
 }
 
@@ -111,51 +101,16 @@ func (x *ingressCheck) externalName(b *networkingv1.IngressBackend, field string
 	}
 }
 
+// snippets reports the snippets of which the input does not show whether the controller allows them.
 func (x *ingressCheck) snippets() {
-	for _, name := range []string{"auth-snippet", "configuration-snippet", "modsecurity-snippet", "server-snippet", "stream-snippet"} {
-		value, field := x.annotation(name)
-		if value == "" {
-			continue
-		}
-		switch by, known := x.c.forbidsSnippets(); {
-		case by != "":
-			x.report(Exposes, field, "%s forbids snippets by the key %s, but Aether would apply this one; remove the annotation", x.c.Key(), by)
-		case !known:
-			x.report(Unknown, field, "whether %s allows snippets is unknown, and Aether applies this one; set allow-snippet-annotations in its ConfigMap", x.c.Key())
+	if !x.c.SettingsUnknown && (x.c.data[nginx.SnippetsKey] != "" || x.c.version() != nil) {
+		return
+	}
+	for _, name := range nginx.SnippetAnnotations() {
+		if value, field := x.annotation(name); value != "" {
+			x.report(Unknown, field, "whether %s allows snippets is unknown, and Aether applies this one; set %s in its ConfigMap", x.c.Key(), nginx.SnippetsKey)
 		}
 	}
-}
-
-var imageVersion = regexp.MustCompile(`:(?:v|nginx-)?([01]\.\d+\.\d+)[^/]*$`)
-
-// forbidsSnippets returns the key whose value or default forbids snippets, or "".
-func (c *Controller) forbidsSnippets() (by string, known bool) {
-	const allowKey, riskKey = "allow-snippet-annotations", "annotations-risk-level"
-	running := c.version()
-	since := func(minor uint) bool { return running != nil && running.AtLeast(version.MajorMinor(1, minor)) }
-	switch allow, risk := c.data[allowKey], c.data[riskKey]; {
-	case c.SettingsUnknown:
-		return "", false
-	case !isTrue(allow) && (allow != "" || since(9)):
-		return allowKey, true
-	case !strings.EqualFold(risk, "Critical") && (risk != "" || since(12)):
-		return riskKey, true
-	default:
-		return "", allow != "" || running != nil
-	}
-}
-
-// version returns the version in the tag of the image, or nil.
-func (c *Controller) version() *version.Version {
-	if c.pod == nil {
-		return nil
-	}
-	tag := imageVersion.FindStringSubmatch(c.pod.Spec.Containers[c.container].Image)
-	if tag == nil {
-		return nil
-	}
-	v, _ := version.ParseGeneric(tag[1]) // nil if a number is too large
-	return v
 }
 
 var endsSnippet = regexp.MustCompile(`\bbreak\s*;`)

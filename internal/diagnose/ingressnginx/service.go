@@ -26,23 +26,6 @@ func fieldOf(s *corev1.Service, field string) place {
 	return place{nameOf(s).Object(object.Service), field}
 }
 
-// readHostAccess reports the ways in which clients reach the pods without a Service.
-func (c *Controller) readHostAccess() {
-	const instead = "Aether's proxies are reached only through a Service; send these clients to a load balancer or to node ports"
-	if c.pod == nil {
-		return
-	}
-	if c.pod.Spec.HostNetwork {
-		c.report(Differs, place{c.Workload, "spec.template.spec.hostNetwork"}, "the ports of the nodes are not converted: %s", instead)
-		return
-	}
-	for i, p := range c.pod.Spec.Containers[c.container].Ports {
-		if p.HostPort != 0 {
-			c.report(Differs, place{c.Workload, c.containerField("ports", i)}, "host port %d is not converted: %s", p.HostPort, instead)
-		}
-	}
-}
-
 // target returns the number of the pod's port for a Service port, or "". Without a pod, the chart's names apply.
 func (c *Controller) target(p corev1.ServicePort) string {
 	name := p.TargetPort.StrVal
@@ -82,7 +65,7 @@ func (c *Controller) readService() {
 	switch {
 	case len(list) == 0 && c.pod != nil && c.in.HasAll(object.Service):
 		c.Settings.Gateway.Service = &configv1.GatewayService{Type: new(configv1.ServiceTypeClusterIP)}
-		c.report(Differs, place{object: c.Key()}, "no Service exposes the controller, so its Gateway gets only a cluster IP; set service.type in the GatewayParameters")
+		c.report(Differs, place{object: c.Key()}, "no Service exposes the controller, so its Gateway gets only a cluster IP; set service.type in the GatewayParameters, or publishAddresses in the IngressParameters")
 		return
 	case len(list) == 0:
 		c.report(Unknown, c.at("publish-service"), "the controller's Service is not in the input, so it is unknown whether its address is internal or has source ranges")
@@ -101,6 +84,7 @@ func (c *Controller) readService() {
 	c.convertService(main)
 	c.reportAddresses(main)
 	c.reportPorts(main)
+	c.PrivateBy = c.privateBy(main)
 }
 
 func (c *Controller) convertService(s *corev1.Service) {
@@ -168,12 +152,12 @@ func (c *Controller) reportAddresses(s *corev1.Service) {
 	if len(s.Spec.ExternalIPs) > 0 {
 		c.report(Differs, fieldOf(s, "spec.externalIPs"), "is not converted, because a Gateway's Service has no external IPs")
 	}
-	if s.Spec.Type != corev1.ServiceTypeLoadBalancer {
+	if s.Spec.Type != corev1.ServiceTypeLoadBalancer && len(c.Settings.Ingress.PublishAddresses) == 0 {
 		c.report(Differs, fieldOf(s, "spec.type"), "without a load balancer, Ingresses get the Gateway's cluster IP as their address; "+
-			"keep publishStatus false, or set the target annotation of external-dns on each Ingress")
+			"list the addresses that clients use in publishAddresses of the IngressParameters")
 	}
 	for _, name := range key.Sorted(s.Labels, strings.Compare) {
-		if !MarksOwner(name) && !strings.HasPrefix(name, "app.kubernetes.io/") {
+		if maySelectPool(name) {
 			c.report(Differs, fieldOf(s, "metadata.labels["+name+"]"), "is not converted; if it selects an address pool, add it to spec.infrastructure.labels of the Gateway")
 		}
 	}

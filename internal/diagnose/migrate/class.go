@@ -43,10 +43,13 @@ func (p *plan) add(x *class) {
 	x.spec = assumed.Ingress
 	analysis.Planned = append(analysis.Planned, assumed)
 	if x.existing != nil {
-		x.apply(&x.existing.Spec)
+		changed := x.apply(&x.existing.Spec)
+		if len(changed) > 0 {
+			x.note(Warning, "", "the new values of %s also apply to the other Ingresses of IngressParameters %s; check them before you merge", strings.Join(changed, ", "), x.existing.Name)
+		}
 		p.replace(keyOf(object.IngressParameters, x.existing), x.existing)
 	}
-	x.Objects = x.policies()
+	x.Objects = append(x.policies(), x.defaultBackendGrant()...)
 	for _, o := range x.Objects { // they replace those of an earlier run
 		p.replace(keyOf(object.Kind(o.GetObjectKind().GroupVersionKind().Kind), o), o)
 	}
@@ -70,9 +73,19 @@ func (x *class) serves(name string) bool {
 	return slices.Contains(spec.AdditionalClasses, name) || name == "" && spec.ServeWithoutClass
 }
 
-// apply adds the converted settings to the parameters of a class.
-func (x *class) apply(spec *configv1.IngressParametersSpec) {
+// apply adds the converted settings to the parameters of a class. It returns the changed fields that decide what
+// an Ingress may do.
+func (x *class) apply(spec *configv1.IngressParametersSpec) (changed []string) {
 	own := &x.controller.Settings.Ingress
+	changed = x.controller.Limit(spec)
+	if own.AllowCrossNamespaceResources && !spec.AllowCrossNamespaceResources {
+		spec.AllowCrossNamespaceResources = true
+		changed = append(changed, "allowCrossNamespaceResources")
+	}
+	spec.DefaultBackend = cmp.Or(spec.DefaultBackend, own.DefaultBackend)
+	if len(spec.PublishAddresses) == 0 {
+		spec.PublishAddresses = own.PublishAddresses
+	}
 	spec.Dialect, spec.StrictTransportSecurity = own.Dialect, cmp.Or(own.StrictTransportSecurity, spec.StrictTransportSecurity)
 	spec.AnnotationPrefix = cmp.Or(spec.AnnotationPrefix, own.AnnotationPrefix)
 	if !strings.Contains(spec.CommonSnippet, own.CommonSnippet) {
@@ -82,6 +95,21 @@ func (x *class) apply(spec *configv1.IngressParametersSpec) {
 	maps.Copy(defaults, spec.DefaultAnnotations)
 	maps.Copy(defaults, own.DefaultAnnotations)
 	spec.DefaultAnnotations = defaults
+	return changed
+}
+
+// defaultBackendGrant returns the ReferenceGrant for the controller's default backend, if it needs one.
+func (x *class) defaultBackendGrant() []object.Object {
+	b := x.controller.Settings.Ingress.DefaultBackend
+	if b == nil {
+		return nil
+	}
+	x.note(Warning, "", "keep Service %s/%s and its pods when you uninstall ingress-nginx, because it is the default backend", b.Namespace, b.Name)
+	if string(b.Namespace) == x.name.Namespace {
+		return nil
+	}
+	k := object.Key{Kind: object.ReferenceGrant, Namespace: string(b.Namespace), Name: numbered("default-backend."+x.name.Namespace+"."+x.name.Name, 1)}
+	return []object.Object{identify(k, analyze.DefaultBackendGrant(x.name.Namespace, b))}
 }
 
 func (x *class) report() {
@@ -164,6 +192,9 @@ func (x *class) addClass() {
 	if !x.served && len(x.names) > 0 {
 		spec.PublishStatus = new(false)
 		x.note(Info, "", "the IngressParameters leave the status of Ingresses to ingress-nginx; set publishStatus to true when you switch")
+	}
+	if !x.served && len(spec.PublishAddresses) > 0 {
+		x.note(Warning, "", "publishAddresses has the addresses of ingress-nginx; when you switch, make them lead to Gateway %s, or replace them", x.gateway)
 	}
 	switch {
 	case x.existing != nil:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
+	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -76,6 +77,16 @@ func (m *migration) addGateway(x *class) {
 	if x.newGateway && c.Service == (key.Name{}) {
 		parameters.Spec.Service = &configv1.GatewayService{Type: new(configv1.ServiceTypeClusterIP)}
 		x.note(Warning, "", "Gateway %s gets only a cluster IP; set spec.service in its GatewayParameters", x.gateway)
+	}
+	if len(c.PrivateBy) > 0 && (x.newGateway || !x.served && !m.config.ParametersMerged) {
+		parameters.Spec.Service = new(withoutLoadBalancer(deref(parameters.Spec.Service)))
+		x.note(Warning, "", "Gateway %s gets only a cluster IP, because Service %s may be private (%s); choose a suitable address or pool, and then copy "+
+			"the type, loadBalancerClass and externalTrafficPolicy to spec.service of the GatewayParameters", x.gateway, c.Service, strings.Join(c.PrivateBy, ", "))
+	}
+	if len(c.HostValues) > 0 {
+		x.note(Warning, "", "for host ports, set the Helm values sharedProxy.hostPorts.enabled=true,sharedProxy.hostPorts.gateway=%s,sharedProxy.%s; "+
+			"give sharedProxy the controller's nodeSelector, affinity and tolerations, and list the nodes' addresses in publishAddresses; "+
+			"a proxy starts on a node only once ingress-nginx has freed the ports", x.gateway, strings.Join(c.HostValues, ",sharedProxy."))
 	}
 	switch existing, _ := m.parametersOf(x.gateway); {
 	case x.newGateway:

@@ -212,7 +212,7 @@ func TestControllerSettings(t *testing.T) {
 		want, not string
 	}{
 		"the defaults":               {nil, same, "keep IngressClass office", "kind: Gateway"},
-		"later snippets":             {nil, same, "applies those of new Ingresses", "# error"},
+		"later snippets":             {nil, same, "allowSnippets: false", "# error"},
 		"harmless flags":             {[]edit{flags("--enable-metrics, --v, '3', --update-status=1")}, same, "- office\n", "warning: Deployment"},
 		"a default certificate":      {[]edit{flags("--default-ssl-certificate=edge/star-cert")}, same, "certificate of Secret edge/star-cert", "# error"},
 		"a prefix":                   {[]edit{flags("--annotations-prefix=example.com"), annotated("example.com/allowlist-source-range: 10.0.0.0/8")}, same, "kind: AuthPolicy", "# error"},
@@ -227,9 +227,12 @@ func TestControllerSettings(t *testing.T) {
 		"no ConfigMap":               {[]edit{without(settingsPart)}, unknown, "office/edge-controller are unknown", "kind: IngressClass"},
 		"no Service":                 {[]edit{without(servicePart)}, unknown, "whether its address is internal", "# error"},
 		"a lost restriction":         {[]edit{keys("enable-modsecurity: 'true'")}, analyze.Unsupported, "--ignore-key", "backendRefs"},
-		"a published address":        {[]edit{flags("--publish-status-address=192.0.2.1")}, differs, "--publish-status-address is not converted", "# error"},
+		"a published address":        {[]edit{flags("--publish-status-address=192.0.2.1")}, same, "publishAddresses:\n  - 192.0.2.1", "# error"},
+		"a malformed address":        {[]edit{flags("--publish-status-address=a_b")}, differs, "neither an IP address", "publishAddresses:"},
+		"the host's network":         {[]edit{{"containers:", "hostNetwork: true\n      containers:"}}, differs, "sharedProxy.hostPorts.https=443", "# error"},
+		"one address of the host":    {[]edit{{"containerPort: 80", "containerPort: 80, hostPort: 80, hostIP: 10.0.0.1"}}, differs, "on all addresses", "hostPorts.enabled"},
 		"node ports":                 {[]edit{{"LoadBalancer", "NodePort"}}, differs, "cluster IP as their address", "name: aether-ingress\n"},
-		"a host port":                {[]edit{{"containerPort: 80", "containerPort: 80, hostPort: 80"}}, differs, "host port 80 is not converted", "# error"},
+		"a host port":                {[]edit{{"containerPort: 80", "containerPort: 80, hostPort: 80"}}, differs, "aether-ingress,sharedProxy.hostPorts.http=80,sharedProxy.hostPorts.https=0", "# error"},
 		"TLS ends at the balancer":   {[]edit{{"port: 443", "port: 443, targetPort: http"}}, differs, "port 443 leads to port http", "# error"},
 		"no plain HTTP":              {[]edit{{"{name: a, port: 80, targetPort: http}, ", ""}}, differs, "protocol: HTTPS\n", "protocol: HTTP\n"},
 		"a second Service":           {[]edit{with(strings.Replace(servicePart, "edge-controller", "a", 1))}, differs, "Service/office/a: is not converted", "# error"},
@@ -253,29 +256,17 @@ func TestControllerSettings(t *testing.T) {
 }
 
 func TestIngressesThatTheControllerRestrictsAreWithheld(t *testing.T) {
-	snippet := annotated("nginx.ingress.kubernetes.io/configuration-snippet: 'add_header A b;'")
 	passthrough := annotated("nginx.ingress.kubernetes.io/ssl-passthrough: 'true'")
-	namespace := with("{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {zone: a}}}")
 	external := with("{apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {type: ExternalName, externalName: example.org}}")
 	for name, c := range map[string]struct {
 		edits []edit
 		why   string // empty if the Ingress is converted
 	}{
-		"a watched namespace": {[]edit{flags("--watch-namespace=shop")}, ""},
-		"another namespace":   {[]edit{flags("--watch-namespace=$(NS)")}, "--watch-namespace=office"},
-		"selected labels":     {[]edit{flags("--watch-namespace-selector=zone=a"), namespace}, ""},
-		"other labels":        {[]edit{flags("--watch-namespace-selector=zone=b"), namespace}, "zone=b"},
-		"unknown labels":      {[]edit{flags("--watch-namespace-selector=zone=a")}, "add Namespace shop"},
-		"a class annotation":  {[]edit{{"ingressClassName: NAME, ", ""}, annotated("kubernetes.io/ingress.class: office")}, "--ingress-class=nginx"},
-		"a default backend":   {[]edit{flags("--disable-catch-all"), {"rules:", "defaultBackend: {service: {name: a, port: {number: 80}}}, rules:"}}, "because of --disable-catch-all"},
-		"an external name":    {[]edit{flags("--disable-svc-external-name"), external}, "would reach Service shop/web"},
-		"passthrough":         {[]edit{passthrough, flags("--enable-ssl-passthrough")}, ""},
-		"no passthrough":      {[]edit{passthrough}, "lacks --enable-ssl-passthrough"},
-		"snippets by default": {[]edit{snippet}, "by the key allow-snippet-annotations"},
-		"snippets of v1.8":    {[]edit{snippet, {"v1.15.1", "v1.8.4"}}, ""},
-		"forbidden snippets":  {[]edit{snippet, without(workloadPart), keys("allow-snippet-annotations: 'false'")}, "by the key allow-snippet-annotations"},
-		"risky snippets":      {[]edit{snippet, keys("allow-snippet-annotations: 'true'")}, "by the key annotations-risk-level"},
-		"allowed snippets":    {[]edit{snippet, keys("allow-snippet-annotations: 'true', annotations-risk-level: Critical")}, ""},
+		"a class annotation": {[]edit{{"ingressClassName: NAME, ", ""}, annotated("kubernetes.io/ingress.class: office")}, "--ingress-class=nginx"},
+		"a default backend":  {[]edit{flags("--disable-catch-all"), {"rules:", "defaultBackend: {service: {name: a, port: {number: 80}}}, rules:"}}, "because of --disable-catch-all"},
+		"an external name":   {[]edit{flags("--disable-svc-external-name"), external}, "would reach Service shop/web"},
+		"passthrough":        {[]edit{passthrough, flags("--enable-ssl-passthrough")}, ""},
+		"no passthrough":     {[]edit{passthrough}, "lacks --enable-ssl-passthrough"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			input, served := installation(t, "office", c.edits...), []string{"kind: HTTPRoute", "kind: IngressClass"}

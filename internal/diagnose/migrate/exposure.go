@@ -24,6 +24,9 @@ func (p *plan) keepsRestrictions(gateway key.Name, c *ingressnginx.Controller) b
 	if o := p.gatewayParameters(gateway); o != nil {
 		has = deref(o.Spec.Service)
 	}
+	if len(c.PrivateBy) > 0 {
+		want = withoutLoadBalancer(want)
+	}
 	for name, value := range want.Annotations {
 		if own, exists := has.Annotations[name]; !exists || own != value {
 			return false
@@ -41,6 +44,11 @@ func (p *plan) keepsRestrictions(gateway key.Name, c *ingressnginx.Controller) b
 	return (want.Type == nil || *want.Type == deref(has.Type)) &&
 		(want.LoadBalancerClass == nil || *want.LoadBalancerClass == deref(has.LoadBalancerClass)) &&
 		(len(want.LoadBalancerSourceRanges) == 0 || !wider)
+}
+
+// withoutLoadBalancer returns the settings of a Service with only a cluster IP.
+func withoutLoadBalancer(s configv1.GatewayService) configv1.GatewayService {
+	return configv1.GatewayService{Type: new(configv1.ServiceTypeClusterIP), Annotations: s.Annotations, IPFamilies: s.IPFamilies, IPFamilyPolicy: s.IPFamilyPolicy}
 }
 
 // limitNames sets the class names that the result can serve without widening access.

@@ -47,7 +47,8 @@ func (m *migration) dnsAnnotations(in *source) map[string]string {
 		case path.Base(name) == "target":
 			m.checkDNSTarget(in, name)
 		case path.Base(name) == "ingress-hostname-source":
-			in.note(Warning, expansion.AnnotationField(name), "the annotation has no effect on a route, so external-dns publishes both its hostnames and those of the annotation hostname")
+			kept[path.Dir(name)+"/gateway-hostname-source"] = in.object.Annotations[name]
+			in.note(Warning, expansion.AnnotationField(name), "the routes get gateway-hostname-source; a version of external-dns without it publishes both their hostnames and those of the annotation hostname")
 		default:
 			kept[name] = in.object.Annotations[name]
 		}
@@ -65,4 +66,18 @@ func (m *migration) checkDNSTarget(in *source, annotation string) {
 		in.note(Warning, expansion.AnnotationField(annotation), "external-dns reads no target from a route, so the records will no longer point to %s; "+
 			"set the annotation on Gateway %s, where it applies to all routes, or keep the Ingress", target, gateway)
 	}
+}
+
+// checkPublishedAddresses reports the addresses of a class that external-dns does not find on the Gateway.
+func (m *migration) checkPublishedAddresses(in *source, gateway key.Name) {
+	target := strings.Join(m.expansions[in.key()].Class.Spec.PublishAddresses, ",")
+	if target == "" {
+		return
+	}
+	for name, value := range m.objects[gateway.Object(object.Gateway)].GetAnnotations() {
+		if ingressnginx.IsExternalDNS(name) && path.Base(name) == "target" && value == target {
+			return
+		}
+	}
+	in.note(Warning, "", "publishAddresses does not apply to routes; set the target annotation of external-dns on Gateway %s to %s", gateway, target)
 }

@@ -20,6 +20,7 @@ func TestRoutesKeepTheMetadataForExternalDNS(t *testing.T) {
 	_, got := convert(t, config(t), input)
 	expect(t, got, []string{"kind: HTTPRoute", "kind: TLSRoute", "no longer point to cdn.example.net", "lack app.kubernetes.io/instance,", "lack owner;", "publishes both"}, nil)
 	want := map[string]string{Annotation: "shop/web", "external-dns.alpha.kubernetes.io/cloudflare-proxied": "true", "external-dns.kubernetes.io/ttl": "60"}
+	want["external-dns.kubernetes.io/gateway-hostname-source"] = "annotation-only"
 	for _, d := range load(t, got, 0) {
 		same := maps.Equal(d.Object.GetAnnotations(), want) && maps.Equal(d.Object.GetLabels(), map[string]string{"dns": "public"})
 		if same != (d.Key.Kind == object.HTTPRoute || d.Key.Kind == tlsRouteKind) {

@@ -194,7 +194,7 @@ func (m *migration) selectIngresses(documents []analyze.Document) (skipped Resul
 		switch s := (Section{Subject: k.String()}); {
 		case !m.config.selects(k):
 		case !served:
-			s.note(map[bool]Severity{false: Info, true: Error}[len(m.config.Ingresses) > 0], "", "is not converted, because it belongs to another controller")
+			s.note(map[bool]Severity{false: Info, true: Error}[len(m.config.Ingresses) > 0], "", "is not converted, because it belongs to another controller, or its class does not select its namespace")
 			skipped = append(skipped, s)
 		case m.isAssumed(x) && !m.plan.covers(o):
 			skipped = append(skipped, m.unplanned(o))
@@ -252,6 +252,8 @@ func (m *migration) addSource(in *source) {
 		in.needs = m.gateways[gw]
 		gateway, _ := m.view.Gateway(gw) // it exists, because it serves the site
 		in.http = gateway.HTTP
+		m.checkPublishedAddresses(in, gw)
+		in.closeForeignPasswords()
 	}
 	for _, c := range m.view.Status(in.key()).Causes {
 		severity := Warning

@@ -43,6 +43,7 @@ func newPlan(c *Config, documents []analyze.Document) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Analysis.Controllers = &controllers
 	p := &plan{config: c, objects: map[object.Key]object.Object{}, controllers: controllers, documents: slices.Clone(documents)}
 	p.index()
 	p.gateway = p.defaultGateway()

@@ -78,6 +78,17 @@ func newSource(o *networkingv1.Ingress, x route.Expansion) *source {
 	return in
 }
 
+// closeForeignPasswords closes an Ingress whose passwords an AuthPolicy cannot reference.
+func (in *source) closeForeignPasswords() {
+	for _, s := range in.sites {
+		if i := slices.IndexFunc(s.Rules, func(r expansion.Rule) bool { return r.Options.SecretNamespace != "" }); i >= 0 {
+			in.closed = true
+			in.note(Error, s.Rules[i].Fields["basic"], "all rules answer 503, because an AuthPolicy reads only the Secrets of its own namespace; copy the Secret, and name the copy")
+			return
+		}
+	}
+}
+
 func (in *source) key() object.Key { return in.name.Object(object.Ingress) }
 
 // namespaceOf returns the namespace for a reference, or nil if it is the default.

@@ -196,7 +196,7 @@ func (m *migration) shareListener(l *listener) {
 			own, moves := hostname.Covers(at.Host, e.Host.Name), m.selected[e.Origin]
 			final = final || own && moves != nil && expression(e.Path) == anyPath && slices.Equal(e.Headers, expansion.OneLabel(e.Host.Name))
 			switch {
-			case e.Origin.Kind == "" || final && !own:
+			case e.Origin.Kind == "" || e.Origin.Kind == object.IngressParameters || final && !own:
 				continue
 			case e.Origin.Kind != object.Ingress:
 				in.note(Error, "spec.tls", "ListenerSet %s takes the TLS connections of host %s from %s; add it to the parentRefs of that route", l.set.Name, name, e.Origin)

@@ -72,6 +72,7 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 	var variants []Candidate
 	add := func(e *table.Entry, reason Reason, field, message string) {
 		switch c := (Candidate{Object: e.Origin.String(), Path: fieldOf(e), Reason: reason, Field: field, Message: message}); {
+		case e.Origin.Kind == object.IngressParameters: // a default backend is no rival
 		case e.Origin.Kind != object.Ingress:
 			a.add(c)
 		case !a.isImplicit(e):
@@ -107,7 +108,7 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 		case best == nil:
 			best = e
 			a.applyRule(e, actions)
-		default:
+		case e.Origin.Kind != object.IngressParameters:
 			add(e, LowerPrecedence, "", a.advantage(best, e))
 		}
 	}
@@ -175,9 +176,13 @@ func (a *attempt) useRule(e *table.Entry, withPolicies bool) selectedRule {
 		Route: e.Origin.String(), Path: fieldOf(e),
 		Hostname: hostname.BestMatch(e.Hostnames, a.request.host), Match: describeMatch(e.Route),
 	}
-	if e.Origin.Kind == object.Ingress {
+	switch e.Origin.Kind {
+	case object.Ingress:
 		a.useIngressRule(e)
-	} else {
+	case object.IngressParameters:
+		a.Rule.Match = "any unknown host"
+		a.locateRule(e.Origin, a.Rule.Path)
+	default:
 		if name := ruleName(e); strings.Trim(name, "0123456789") != "" {
 			a.Rule.Name = name
 		}

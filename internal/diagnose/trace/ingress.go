@@ -32,6 +32,8 @@ func fieldOf(e *table.Entry) string {
 		return ""
 	case object.Ingress:
 		return expansion.FieldOf(ruleName(e))
+	case object.IngressParameters:
+		return "spec.defaultBackend"
 	}
 	return matchPath(e.Rule, e.Index)
 }
@@ -233,6 +235,10 @@ func (a *attempt) inlinePolicy(rule selectedRule, p route.AppliedPolicy) Policy 
 	out := Policy{Object: policyName(p), Detail: "settings of an " + string(object.AuthPolicy)}
 	if p.Policy.Kind != object.AuthPolicy {
 		out.Detail = "settings of a " + string(p.Policy.Kind)
+	}
+	if rule.Origin.Kind == object.IngressParameters {
+		out.Object = rule.Origin.String()
+		return out
 	}
 	if out.Object != p.Target.String() {
 		out.Target = p.Target.String()

@@ -85,6 +85,8 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 		o.Message = "the CORS filter does not allow the origin"
 	case action.Location == "" && action.Status/100 == 3 && rule.Direct == nil:
 		o.Message = "the rule redirects, but its header changes leave no Location"
+	case action.Location == "" && rule.Origin.Kind == object.IngressParameters:
+		o.Message = "the default backend lacks its Service, port or ReferenceGrant, or a setting of the class sets this response"
 	case action.Location == "" && ofIngress:
 		o.Message = a.ingressResponse(rule, action.Status)
 	case action.Location == "" && rule.Direct != nil:

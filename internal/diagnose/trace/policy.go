@@ -22,7 +22,7 @@ func (a *attempt) addPolicies(rule selectedRule) {
 	for _, p := range rule.Policies {
 		var out Policy
 		switch {
-		case p.Policy.Kind == object.Ingress: // it only marks a response that guards protect
+		case p.Policy.Kind == object.Ingress, p.Policy.Kind == object.IngressParameters: // it only marks a response that guards protect
 			continue
 		case p.Inline:
 			out = a.inlinePolicy(rule, p)

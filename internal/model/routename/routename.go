@@ -15,11 +15,12 @@ import (
 const (
 	grpcPrefix    = "grpc:"
 	ingressPrefix = "ingress:"
+	classPrefix   = "ingressparameters:"
 )
 
-// Name is [grpc:|ingress:]<namespace>/<name>/<rule>/<match>, followed by its variants.
+// Name is [grpc:|ingress:|ingressparameters:]<namespace>/<name>/<rule>/<match>, followed by its variants.
 type Name struct {
-	Object   object.Key // an HTTPRoute, GRPCRoute or Ingress
+	Object   object.Key // an HTTPRoute, GRPCRoute or Ingress, or the IngressParameters of a default backend
 	Rule     string     // the name or position of the rule, without a slash
 	Match    int        // the index in the rule or, for an Ingress, among its matches in the virtual host
 	Variants string     // concatenated; empty for the match itself
@@ -59,6 +60,8 @@ func (n Name) prefix() string {
 		return grpcPrefix
 	case object.Ingress:
 		return ingressPrefix
+	case object.IngressParameters:
+		return classPrefix
 	default:
 		return ""
 	}
@@ -77,6 +80,8 @@ func Parse(text string) (Name, bool) {
 		n.Object.Kind = object.GRPCRoute
 	case strings.HasPrefix(text, ingressPrefix):
 		n.Object.Kind = object.Ingress
+	case strings.HasPrefix(text, classPrefix):
+		n.Object.Kind = object.IngressParameters
 	default:
 		n.Object.Kind = object.HTTPRoute
 	}

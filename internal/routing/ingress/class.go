@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -43,6 +46,7 @@ func (in *Ingresses) indexClass(c *incremental.Node, n key.Name) none {
 	}
 	if class.Spec.Dialect == configv1.IngressDialectNginx {
 		in.dialects.Put(c, class.Gateway(), n.Name, none{})
+		in.byParameters.Put(c, class.Parameters, n.Name, class)
 	}
 	claims := map[string]bool{}
 	for _, name := range class.Spec.AdditionalClasses {
@@ -72,12 +76,42 @@ func (in *Ingresses) readParameters(c *incremental.Node, class *expansion.Class,
 	o, exists := store.Get[*configv1.IngressParameters](in.entries, c, k)
 	switch rejection := in.entries.Rejection(c, k); {
 	case exists:
-		class.Spec = o.Spec
-		return ""
+		return in.applyParameters(c, class, o.Spec)
 	case rejection != "":
 		return fmt.Sprintf("%s %s is invalid: %s", kind, class.Parameters, rejection)
 	}
 	return fmt.Sprintf("%s %s does not exist", kind, class.Parameters)
+}
+
+// applyParameters is the part of readParameters for an object that exists.
+func (in *Ingresses) applyParameters(c *incremental.Node, class *expansion.Class, spec configv1.IngressParametersSpec) string {
+	if _, err := metav1.LabelSelectorAsSelector(spec.NamespaceSelector); err != nil {
+		return fmt.Sprintf("%s %s: spec.namespaceSelector: %v", object.IngressParameters, class.Parameters, err)
+	}
+	class.Spec = spec
+	if b, exists := class.DefaultBackend(); exists {
+		class.Ungranted = !in.entries.GrantedToGroup(c, configv1.GroupName, object.IngressParameters, class.Parameters.Namespace, object.Service, b.Service)
+	}
+	return ""
+}
+
+// selects reports whether a class serves a namespace. While the Namespace is unknown, only its name can select it.
+func (in *Ingresses) selects(c *incremental.Node, class *expansion.Class, namespace string) bool {
+	if class.Spec.NamespaceSelector == nil {
+		return true
+	}
+	selector, _ := metav1.LabelSelectorAsSelector(class.Spec.NamespaceSelector) // applyParameters has checked it
+	name := labels.Set{corev1.LabelMetadataName: namespace}
+	if o, exists := store.Get[*corev1.Namespace](in.entries, c, object.Key{Kind: object.Namespace, Name: namespace}); exists {
+		return selector.Matches(labels.Merge(o.Labels, name))
+	}
+	requirements, _ := selector.Requirements()
+	return selector.Matches(name) && !slices.ContainsFunc(requirements, func(r labels.Requirement) bool { return !name.Has(r.Key()) })
+}
+
+// ClassNamed returns the class that serves a class name in the namespaces that it selects, or nil.
+func (in *Ingresses) ClassNamed(c *incremental.Node, name string) *expansion.Class {
+	return in.class.Get(c, name)
 }
 
 // selectClass returns the class that serves a name: the one that has it, or else the oldest that lists it.

@@ -32,6 +32,8 @@ type Ingresses struct {
 	claims   incremental.Group[string, string, classClaim] // IngressClasses by the class names that they serve
 	dialects incremental.Group[key.Name, string, none]     // IngressClasses with the dialect IngressNginx, by Gateway
 	members  incremental.Group[hostKey, key.Name, *nginx.Ingress]
+	// byParameters holds the IngressClasses with the dialect IngressNginx.
+	byParameters incremental.Group[key.Name, string, *expansion.Class]
 
 	class     *incremental.Collection[string, *expansion.Class] // by the name in an Ingress
 	read      *incremental.Collection[key.Name, reading]
@@ -52,6 +54,7 @@ type reading struct {
 	class    *expansion.Class // nil if the Ingress belongs to another controller
 	nginx    *nginx.Ingress   // nil for the dialect Standard
 	findings []condition.Problem
+	rejected condition.Problem // why the class does not serve the Ingress
 }
 
 // New adds the Ingress collections to a graph.
@@ -82,6 +85,8 @@ func (in *Ingresses) readIngress(c *incremental.Node, n key.Name) reading {
 	switch {
 	case out.class == nil || out.class.Invalid != "":
 		return out
+	case !in.selects(c, out.class, n.Namespace):
+		return reading{}
 	case entry.Quarantined:
 		blocked = condition.Problemf(report.ReasonUnsupportedSetting, "Envoy rejected the configuration of the Ingress, so all paths answer 503").At("spec")
 	case entry.Rejection != "" && o.Annotations[RejectedAnnotations] != "":
@@ -91,6 +96,10 @@ func (in *Ingresses) readIngress(c *incremental.Node, n key.Name) reading {
 		if out.findings = nginx.Unread(o, out.class); !blocked.IsZero() {
 			out.findings = append(out.findings, blocked)
 		}
+		return out
+	}
+	out.rejected = nginx.Rejection(o, out.class)
+	if !out.rejected.IsZero() {
 		return out
 	}
 	out.nginx = nginx.Read(o, out.class, blocked)
@@ -105,7 +114,23 @@ func (in *Ingresses) Class(c *incremental.Node, n key.Name) *expansion.Class {
 	return in.read.Get(c, n).class
 }
 
-// Expander returns the expander of an Ingress whose class is valid. It is valid until the node's run ends.
+// Rejection returns why a valid class does not serve an Ingress, or zero.
+func (in *Ingresses) Rejection(c *incremental.Node, n key.Name) condition.Problem {
+	return in.read.Get(c, n).rejected
+}
+
+// DefaultBackendClass returns a class of the given parameters if their default backend answers unknown hosts, or nil.
+func (in *Ingresses) DefaultBackendClass(c *incremental.Node, parameters key.Name) *expansion.Class {
+	classes := in.byParameters.All(c, parameters)
+	for _, name := range slices.Sorted(maps.Keys(classes)) {
+		if classes[name].Spec.DefaultBackend != nil {
+			return classes[name]
+		}
+	}
+	return nil
+}
+
+// Expander returns the expander of an Ingress that a valid class does not reject. It is valid until the node's run ends.
 func (in *Ingresses) Expander(c *incremental.Node, o *networkingv1.Ingress, env expansion.Env) expansion.Expander {
 	r := in.read.Get(c, key.Name{Namespace: o.Namespace, Name: o.Name})
 	if r.nginx == nil {

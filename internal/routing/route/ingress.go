@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 )
@@ -22,7 +23,8 @@ type ingressParents struct{ *gatewayParents }
 
 // ingressBinding holds what only the binding of an Ingress has. Its rules are in WithPolicies.
 type ingressBinding struct {
-	Publishes bool           // the status gets the Gateway's addresses
+	Publishes bool           // the status gets addresses
+	Addresses []string       // replace those of the Gateway, unless empty
 	Causes    []report.Cause // those that do not depend on other routes or on endpoints
 	Fields    []string       // for each of Compiled.Weighted
 	TLS       []HostTLS
@@ -64,6 +66,30 @@ func (p ingressParents) attach(c *incremental.Node, k object.Key, o *networkingv
 	return out
 }
 
+// attachDefaultBackend serves the default backend of IngressParameters on the listeners without a hostname.
+func (p ingressParents) attachDefaultBackend(c *incremental.Node, k object.Key, created int64) route {
+	class := p.config.Ingresses.DefaultBackendClass(c, key.NameOf(k))
+	if class == nil {
+		return route{}
+	}
+	gw := key.Parent{Kind: object.Gateway, Name: class.Gateway()}
+	parent := p.config.Parent(c, gw)
+	b := binding{Parent: gw, Gateway: gw.Name, Scopes: parent.Scopes, Compiled: &rules{}, Ingress: &ingressBinding{}}
+	x := &ingressCompiler{Routes: p.Routes, node: c, key: k, created: created, gateway: gw.Name, parent: parent, reported: map[report.Cause]bool{}}
+	x.expander = nginx.UnknownHosts(class, x.env())
+	for _, site := range x.sites(x.expander.Hosts()) {
+		if site.Host.Host == hostname.Any {
+			b.Hosts = append(b.Hosts, site.Host)
+			b.WithPolicies = append(b.WithPolicies, x.compile(site, &b))
+		}
+	}
+	out := route{Created: created, Parents: []binding{b}}
+	if p.quota.enabled() {
+		p.requestQuota(c, k, out)
+	}
+	return out
+}
+
 func parentRef(group gatewayv1.Group, to object.Key) *gatewayv1.ParentReference {
 	ref := &gatewayv1.ParentReference{Group: &group, Kind: new(gatewayv1.Kind(to.Kind)), Name: gatewayv1.ObjectName(to.Name)}
 	if to.Namespace != "" {
@@ -81,6 +107,11 @@ func (p ingressParents) bindIngress(c *incremental.Node, o *networkingv1.Ingress
 			class.Name, class.Parameters, b.Gateway)
 		return
 	}
+	b.Rejected = p.config.Ingresses.Rejection(c, key.Name{Namespace: o.Namespace, Name: o.Name})
+	if !b.Rejected.IsZero() {
+		return
+	}
+	b.Ingress.Addresses = class.Spec.PublishAddresses
 	b.Scopes, b.Ingress.Publishes = parent.Scopes, class.Spec.PublishStatus == nil || *class.Spec.PublishStatus
 	x := p.newCompiler(c, o, b.Gateway, parent)
 	hosts := x.expander.Hosts()

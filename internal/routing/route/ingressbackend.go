@@ -49,6 +49,9 @@ func (x *ingressCompiler) env() expansion.Env {
 
 // port returns the number of a backend's port.
 func (x *ingressCompiler) port(b expansion.Backend) (int32, condition.Problem) {
+	if b.Ungranted {
+		return 0, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "the defaultBackend of the class needs a ReferenceGrant from its IngressParameters to Service %s", b.Service)
+	}
 	if b.Port != 0 && !b.OrTarget {
 		return b.Port, condition.Problem{}
 	}

@@ -125,7 +125,7 @@ type ExpandedSite struct {
 func (r *Routes) Expand(c *incremental.Node, n key.Name) (Expansion, bool) {
 	o, _, exists := store.Lookup[*networkingv1.Ingress](r.config.Entries, c, n.Object(object.Ingress))
 	out := Expansion{Class: r.config.Ingresses.Class(c, n)}
-	if !exists || out.Class == nil || out.Class.Invalid != "" {
+	if !exists || out.Class == nil || out.Class.Invalid != "" || !r.config.Ingresses.Rejection(c, n).IsZero() {
 		return out, out.Class != nil
 	}
 	gw := out.Class.Gateway()

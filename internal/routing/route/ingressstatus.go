@@ -59,7 +59,11 @@ func (r *Routes) IngressStatus(c *incremental.Node, k object.Key, state IngressS
 		Conditions: condition.WithGeneration(admitted.Generation, ingressConditions(b.Rejected, s.Causes)...),
 	}}
 	if b.Ingress.Publishes && b.Rejected.IsZero() {
-		value.LoadBalancer = loadBalancer(state.Addresses(c, b.Gateway))
+		addresses := b.Ingress.Addresses
+		if len(addresses) == 0 {
+			addresses = state.Addresses(c, b.Gateway)
+		}
+		value.LoadBalancer = loadBalancer(addresses)
 	}
 	return s, true
 }
@@ -96,8 +100,8 @@ func ingressConditions(rejected condition.Problem, causes []report.Cause) []meta
 func loadBalancer(addresses []string) (out networkingv1.IngressLoadBalancerStatus) {
 	for _, address := range addresses {
 		entry := networkingv1.IngressLoadBalancerIngress{Hostname: address}
-		if _, err := netip.ParseAddr(address); err == nil {
-			entry = networkingv1.IngressLoadBalancerIngress{IP: address}
+		if ip, err := netip.ParseAddr(address); err == nil {
+			entry = networkingv1.IngressLoadBalancerIngress{IP: ip.String()}
 		}
 		out.Ingress = append(out.Ingress, entry)
 	}

@@ -167,6 +167,7 @@ func New(s *incremental.Graph, c Config) *Routes {
 		c.Entries.RootByKey(k.Kind, r.compiled, r.admitted)
 	}
 	c.Entries.RootByKey(object.Ingress, r.compiled, r.admitted)
+	c.Entries.RootByKey(object.IngressParameters, r.compiled, r.admitted)
 	return r
 }
 
@@ -178,6 +179,9 @@ func (r *Routes) attach(c *incremental.Node, k object.Key) route {
 	}
 	if o, is := o.(*networkingv1.Ingress); is {
 		return r.ingresses.attach(c, k, o)
+	}
+	if k.Kind == object.IngressParameters {
+		return r.ingresses.attachDefaultBackend(c, k, o.GetCreationTimestamp().Unix())
 	}
 	kind, _ := r.config.Kinds.Find(k.Kind)
 	from := &source{key: k, object: o, kind: kind, spec: kind.Spec(o)}

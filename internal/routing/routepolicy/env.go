@@ -66,6 +66,9 @@ func (e Env) RejectionOf(kind object.Kind, name string) string {
 }
 
 func (e Env) local(kind object.Kind, name string) object.Key {
+	if namespace := e.Options().SecretNamespace; namespace != "" && kind == object.Secret {
+		return object.Key{Kind: kind, Namespace: namespace, Name: name}
+	}
 	return object.Key{Kind: kind, Namespace: e.at.Policy.Namespace, Name: name}
 }
 

@@ -23,6 +23,9 @@ type Inline struct {
 
 // Options holds the settings that only inline policies can have.
 type Options struct {
+	// SecretNamespace replaces the policy's namespace for its Secrets, unless it is empty.
+	SecretNamespace string
+
 	DecodedPaths bool   // see [route.CaptureConfig]
 	UserPerEntry bool   // each entry of the password Secret is a user
 	StatusOnly   bool   // the client does not get the response of an external check that denies it

@@ -28,10 +28,7 @@ type Entry struct {
 // Lookup returns the matches of the virtual host that receives an exact host, followed by those of its
 // fallbacks. The result is the same for every layout of the route scopes.
 func (t *Tables) Lookup(c *incremental.Node, k key.Table, name string) Lookup {
-	patterns, set := hostname.Patterns(name), hostSet{}
-	for _, p := range patterns {
-		set[p] = t.host.Get(c, key.Host{Table: k, Host: p})
-	}
+	patterns, set := hostname.Patterns(name), t.covering(c, k, name)
 	misdirected := t.MisdirectedHosts.All(c, k)[struct{}{}]
 	for _, p := range patterns {
 		if set[p].Name != "" {

@@ -80,7 +80,7 @@ func (t *Tables) computeScope(c *incremental.Node, k key.Host) []resource.Name {
 		return nil
 	}
 	v := h.model(k.Table)
-	if !h.Final { // even if no broader host exists, so that this scope does not depend on other hosts
+	if !h.Final && t.fallsBack(c, k) {
 		v.Fallback = hostname.Any
 	}
 	return t.serve(c, how, envoy.Scope{

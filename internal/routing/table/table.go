@@ -51,8 +51,9 @@ type Tables struct {
 	usage func(*incremental.Node, key.Table) Usage
 	put   func(*incremental.Node, scope.Scope, *resource.Resource)
 
-	hosts     incremental.Group[key.Table, string, struct{}]
-	wildcards incremental.Group[key.Table, string, struct{}]
+	hosts         incremental.Group[key.Table, string, struct{}]
+	wildcards     incremental.Group[key.Table, string, struct{}]
+	classDefaults incremental.Group[key.Table, string, struct{}] // the hosts with ClassDefault
 
 	host         *incremental.Collection[key.Host, host]
 	layout       *incremental.Collection[key.Table, layout]
@@ -92,6 +93,8 @@ type host struct {
 	Origin    []object.Key
 	Final     bool  // no request falls through to a broader host
 	Footprint int64 // estimated bytes of the routes in Envoy
+	// ClassDefault means that the routes lead to the default backend of an IngressClass, which is only for unknown hosts.
+	ClassDefault bool
 }
 
 // model returns the virtual host without a fallback.
@@ -114,10 +117,26 @@ func (p hostMatch) compare(o hostMatch) int {
 	return cmp.Or(hostname.ComparePrecedence(p.own, o.own), p.Compare(o.PackedMatch))
 }
 
+// hasRoutes reports whether a route or an Ingress has matches in a virtual host.
+func (t *Tables) hasRoutes(c *incremental.Node, k key.Host) bool {
+	for _, from := range t.Routes.Each(c, k) {
+		if len(from.Matches) > 0 && from.Origin.Kind != object.IngressParameters {
+			return true
+		}
+	}
+	return false
+}
+
 func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 	out := host{Name: k.Host}
 	var matches []hostMatch
+	routed := k.Host == hostname.Any && t.hasRoutes(c, k)
 	for _, from := range t.Routes.Each(c, k) {
+		ofClass := from.Origin.Kind == object.IngressParameters
+		if ofClass && routed {
+			continue
+		}
+		out.ClassDefault = out.ClassDefault || ofClass
 		out.Origin = append(out.Origin, from.Origin)
 		out.Final = out.Final || from.Final
 		for i := range from.Matches {
@@ -144,6 +163,9 @@ func (t *Tables) computeHost(c *incremental.Node, k key.Host) host {
 		out.Final = out.Final || m.Route().MatchesEverything()
 		out.Routes = append(out.Routes, m.PackedMatch)
 		out.Footprint += m.Footprint
+	}
+	if out.ClassDefault {
+		t.classDefaults.Put(c, k.Table, k.Host, struct{}{})
 	}
 	// A named host without routes must exist to return 404. An empty catch-all host can be omitted.
 	if k.Host != hostname.Any || len(matches) > 0 {

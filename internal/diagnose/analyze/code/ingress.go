@@ -61,12 +61,12 @@ func ingresses() []Code {
 		},
 		{
 			ID: IngressRestricted, Severity: Warning, Title: "ingress-nginx restricts an Ingress, and Aether does not",
-			Meaning: "A flag or ConfigMap key makes the controller ignore the Ingress or a part of it, or the input does not show whether it does. Examples are a namespace that is not watched, and a forbidden snippet. A class of Aether has no such limits. The verdict of the Ingress is different.",
+			Meaning: "A flag or ConfigMap key makes the controller ignore the Ingress or a part of it, or the input does not show whether it does. Examples are --disable-catch-all, and ssl-passthrough without its flag. A class of Aether has no such limits. The verdict of the Ingress is different.",
 			Fix:     "Change or delete the Ingress before Aether serves its class.",
 		},
 		{
 			ID: IngressOfAnother, Severity: Info, Title: "Aether does not serve the class of an Ingress",
-			Meaning: "The IngressClass belongs to a controller other than Aether and ingress-nginx, so the Ingress is not analyzed and has no verdict. With --standalone, no class is assumed, and every Ingress that is not served gets a warning.",
+			Meaning: "The IngressClass belongs to a controller other than Aether and ingress-nginx, or does not select the namespace, so the Ingress is not analyzed and has no verdict. With --standalone, no class is assumed, and every Ingress that is not served gets a warning.",
 			Fix:     "To serve the Ingress with Aether, change its class, or list the class in spec.additionalClasses of the IngressParameters. Otherwise no action is needed.",
 		},
 		{
@@ -81,8 +81,8 @@ func ingresses() []Code {
 		},
 		{
 			ID: IngressClusterIP, Severity: Warning, Scope: Cluster, Title: "Ingresses get a cluster IP as their address",
-			Meaning: "The Gateway's Service has the type NodePort, so its address is a cluster IP. Aether writes it to the status of each Ingress, from which external-dns creates records that outside clients cannot use.",
-			Fix:     "Set publishStatus to false in the IngressParameters, and set the target annotation of external-dns on each Ingress.",
+			Meaning: "The Gateway's Service has the type NodePort or ClusterIP, so its address is a cluster IP. Aether writes it to the status of each Ingress, from which external-dns creates records that outside clients cannot use.",
+			Fix:     "List the addresses that clients use in publishAddresses of the IngressParameters, or set publishStatus to false.",
 		},
 		{
 			ID: IngressVerdict, Severity: Info, Title: "the verdict for an Ingress",

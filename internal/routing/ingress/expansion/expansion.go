@@ -3,6 +3,8 @@
 package expansion
 
 import (
+	"cmp"
+
 	networkingv1 "k8s.io/api/networking/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -21,6 +23,8 @@ type Class struct {
 	Parameters key.Name
 	Spec       configv1.IngressParametersSpec
 	Invalid    string // why the parameters are unusable; Spec is then zero
+	// Ungranted means that the default backend lacks its ReferenceGrant.
+	Ungranted bool
 }
 
 // Gateway returns the Gateway that serves the class.
@@ -112,6 +116,8 @@ type Backend struct {
 	OrTarget bool
 	Weight   uint32
 	Field    string // its field in the Ingress, or empty if another object names it
+	// Ungranted marks the default backend of a class without its ReferenceGrant. It has no usable port.
+	Ungranted bool
 }
 
 // BackendOf returns the Service of a backend field, or false for a resource backend.
@@ -129,7 +135,8 @@ func (c *Class) DefaultBackend() (Backend, bool) {
 	if b == nil {
 		return Backend{}, false
 	}
-	return Backend{Service: key.Name{Namespace: c.Parameters.Namespace, Name: string(b.Name)}, Port: b.Port, Weight: 1}, true
+	service := key.Name{Namespace: cmp.Or(string(b.Namespace), c.Parameters.Namespace), Name: string(b.Name)}
+	return Backend{Service: service, Port: b.Port, Weight: 1, Ungranted: c.Ungranted}, true
 }
 
 // Rule is one match and its action. A rule without backends, a redirect or a response answers 503.

@@ -14,6 +14,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
@@ -69,10 +70,12 @@ func (r *reader) basic() *configv1.BasicAuth {
 		r.deny("auth-type", "%q is not supported; use basic", kind)
 		return nil
 	}
-	n, err := localSecret(r.in.object.Namespace, secret)
-	if err != nil {
-		r.deny("auth-secret", "%v", err)
+	n, valid := r.reference("auth-secret", object.Secret)
+	if !valid {
 		return nil
+	}
+	if n.Namespace != r.in.object.Namespace {
+		r.in.passwordNamespace = n.Namespace
 	}
 	const maxRealm = 128
 	realm := unquotable.ReplaceAllString(r.text("auth-realm"), "")

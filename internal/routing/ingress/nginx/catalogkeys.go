@@ -8,6 +8,9 @@ func appliedKeys() []settingGroup {
 			proxy-cookie-domain proxy-cookie-path proxy-next-upstream proxy-read-timeout proxy-redirect-from proxy-redirect-to
 			proxy-send-timeout ssl-redirect whitelist-source-range`,
 			"becomes an entry of defaultAnnotations").testedBy(test),
+		group(Converted, `allow-snippet-annotations`, "becomes allowSnippets").testedBy("TestKeysLimitAnnotations"),
+		group(Converted, `annotations-risk-level`, "becomes maxAnnotationRisk").testedBy("TestKeysLimitAnnotations"),
+		group(Converted, `allow-cross-namespace-resources`, "becomes allowCrossNamespaceResources").testedBy("TestKeysLimitAnnotations"),
 		group(Converted, `hsts hsts-include-subdomains hsts-max-age hsts-preload`,
 			"becomes strictTransportSecurity").testedBy(test),
 		group(Converted, `add-headers block-referers block-user-agents compute-full-forwarded-for hide-headers location-snippet
@@ -40,12 +43,8 @@ func appliedKeys() []settingGroup {
 // differingKeys returns the keys for Ingresses, requests and telemetry that Aether lacks.
 func differingKeys() []settingGroup {
 	return []settingGroup{
-		group(Differs, `allow-snippet-annotations=true`, "Aether applies the snippets of every Ingress; forbid them with an admission policy"),
-		group(Differs, `annotations-risk-level=Critical`,
-			"Aether also serves Ingresses with annotations of a higher risk; forbid them with an admission policy"),
 		group(Differs, `annotation-value-word-blocklist`, "the values of annotations are not filtered; snippets are never executed"),
 		group(Differs, `strict-validate-path-type=false`, "Aether accepts special characters in paths of every type"),
-		group(Differs, `allow-cross-namespace-resources=false`, "an Ingress can use only the Secrets of its own namespace"),
 		group(Differs, `allow-backend-server-header=true server-tokens`, "clients get the backend's header Server; remove it with hide-headers"),
 		group(Differs, `default-type=text/html`, "set default_type in commonSnippet"),
 		group(Differs, `forwarded-host-header=X-Forwarded-Host forwarded-for-proxy-protocol-header=X-Forwarded-For-Proxy-Protocol`,

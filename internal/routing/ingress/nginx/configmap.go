@@ -65,6 +65,7 @@ type configReader struct {
 func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigMap, error)) *Settings {
 	r := &configReader{data: data, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
+	r.permissions()
 	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.checkKeys} {
 		step()
 	}

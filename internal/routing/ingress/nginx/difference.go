@@ -53,7 +53,6 @@ func backendDifferences() []Difference {
 		{"`appProtocol` of a Service port", "ignored", "selects the protocol, unless `backend-protocol` asks for gRPC", "backends.md#protocols"},
 		{"A WebSocket to a port with `appProtocol: kubernetes.io/h2c`", "uses HTTP/1.1", "502, unless the backend supports WebSockets over HTTP/2", ""},
 		{"`targetPort` of an ExternalName Service", "used", "ignored", ""},
-		{"Unknown hosts", "reach the controller's default backend", "an empty 404, unless an Ingress serves all hosts", ""},
 	}
 }
 

@@ -69,6 +69,7 @@ func (x *run) authenticate(s state, r *expansion.Rule, filter *configv1.ClientIP
 	r.Public = s.at.isChallenge() || in.auth != nil && in.auth.noGlobal && s.at.kind != fromSnippet
 	if s.at.authenticates() {
 		spec.Basic, r.Options.UserPerEntry = in.auth.basic, in.auth.userPerEntry
+		r.Options.SecretNamespace = in.passwordNamespace
 		if in.auth.external != nil {
 			if spec.External, err = x.externalCheck(in, x.site.Host); hostVariable.MatchString(string(in.auth.external.URL)) {
 				r.Variant = x.site.Host

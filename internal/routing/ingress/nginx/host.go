@@ -11,6 +11,7 @@ import (
 
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
@@ -71,10 +72,7 @@ func (r *reader) clients() *clients {
 	if !slices.Contains([]string{"on", "optional", "optional_no_ca"}, c.mode) {
 		r.deny("auth-tls-verify-client", "%q is not on, off, optional or optional_no_ca", mode)
 	}
-	var err error
-	if c.CA, err = localSecret(r.in.object.Namespace, secret); err != nil {
-		r.deny("auth-tls-secret", "%v", err)
-	}
+	c.CA, _ = r.reference("auth-tls-secret", object.Secret) // a finding makes c invalid
 	if regex := r.text("auth-tls-match-cn"); regex != "" {
 		if c.subject = whole(regex, false); check.Regex(c.subject) != nil {
 			r.deny("auth-tls-match-cn", "%q is not a regular expression in the syntax of RE2", regex)

@@ -6,7 +6,6 @@
 package nginx
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -48,6 +47,8 @@ type Ingress struct {
 	errorCodes   []int32
 	canary       *canary
 
+	passwordNamespace string // that of auth-secret, if it is another
+
 	host *hostSettings // nil if there are none
 }
 
@@ -65,7 +66,9 @@ type hostSettings struct {
 func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Problem) *Ingress {
 	r := newReader(o, class)
 	in := r.in
-	if in.canary = r.canary(); in.canary != nil {
+	in.canary = r.canary() // first, because it takes any denial for an invalid canary
+	r.dropForbidden()
+	if in.canary != nil {
 		r.ignoreOnCanary()
 		in.denied = in.denied || !blocked.IsZero()
 		return in
@@ -145,20 +148,11 @@ func (r *reader) restricts(name string) (restricts, matters bool) {
 func Secrets(o *networkingv1.Ingress) (names []key.Name) {
 	for name, value := range o.Annotations {
 		if strings.HasSuffix(name, "/auth-secret") || strings.HasSuffix(name, "/auth-tls-secret") {
-			if n, err := localSecret(o.Namespace, strings.TrimSpace(value)); err == nil {
+			if n, valid := parseReference(o.Namespace, strings.TrimSpace(value)); valid {
 				names = append(names, n)
 			}
 		}
 	}
 	slices.SortFunc(names, key.Name.Compare)
 	return names
-}
-
-// localSecret reads name or namespace/name.
-func localSecret(namespace, text string) (key.Name, error) {
-	n := key.Name{Namespace: namespace, Name: strings.TrimPrefix(text, namespace+"/")}
-	if n.Name == "" || strings.Contains(n.Name, "/") {
-		return key.Name{}, fmt.Errorf("%q must name a Secret in namespace %s", text, namespace)
-	}
-	return n, nil
 }
