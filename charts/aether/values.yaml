@@ -186,10 +186,15 @@ ingress:
   additionalClasses: []
   # Serve the Ingresses that name no class, without being the default class.
   serveWithoutClass: false
+  # Label selector for the namespaces whose Ingresses are served. If empty, all watched namespaces are served.
+  namespaceSelector: {}
   # Write the Gateway's addresses to the status of each Ingress. external-dns then moves its records, so set it to false
   # during a trial.
   publishStatus: true
-  # Service in the release namespace for requests that match no Ingress, as {name: …, port: …}. If empty, they get 404.
+  # IP addresses or DNS names to write in place of the Gateway's addresses. Set it if the Gateway has no load balancer.
+  publishAddresses: []
+  # Service for requests that match no Ingress, as {name: …, namespace: …, port: …}. If empty, they get 404. A namespace
+  # other than the release's needs a ReferenceGrant.
   defaultBackend: {}
   # TLS Secret in the release namespace for hosts without their own certificate. If empty, Helm generates a self-signed
   # certificate and keeps it across upgrades. Set it with tools that only render the chart, or each rendering has a new one.
@@ -199,6 +204,13 @@ ingress:
   # Values of the annotations that an Ingress does not set, as strings, by their names without the prefix. Requires the
   # dialect IngressNginx.
   defaultAnnotations: {}
+  # Apply the snippet annotations of Ingresses. false requires the dialect IngressNginx.
+  allowSnippets: true
+  # Low, Medium, High or Critical. An Ingress with an annotation of a higher risk is not served. If empty, there is no
+  # limit. Requires the dialect IngressNginx.
+  maxAnnotationRisk: ""
+  # Let annotations use the Secrets and ConfigMaps of other namespaces. Requires the dialect IngressNginx.
+  allowCrossNamespaceResources: false
   # nginx directives that follow the configuration-snippet of every Ingress. Requires the dialect IngressNginx.
   commonSnippet: ""
   # Strict-Transport-Security header of HTTPS responses. null selects one year with includeSubDomains, and "" omits the
@@ -285,8 +297,19 @@ proxy:
 
 # The proxies that serve all Gateways without dedicated proxies.
 sharedProxy:
-  # Number of replicas. Ignored with autoscaling.enabled. Use null if your own autoscaler sets the number.
+  # Number of replicas. Ignored with autoscaling or hostPorts. Use null if your own autoscaler sets the number.
   replicas: 2
+  # Ports of the nodes that lead to one Gateway, for clusters without a load balancer.
+  hostPorts:
+    # Run the shared proxies as a DaemonSet with host ports. Changing it interrupts all shared Gateways. The release
+    # namespace needs the Pod Security level privileged.
+    enabled: false
+    # The Gateway, as namespace/name. It must use the shared proxies. If empty, it is the Gateway of ingress.enabled.
+    gateway: ""
+    # Host port for the Gateway's port 80, or 0 for none.
+    http: 80
+    # Host port for the Gateway's port 443, or 0 for none. It carries no HTTP/3.
+    https: 443
   # HorizontalPodAutoscaler for the shared proxies. It needs the resource metrics API.
   autoscaling:
     # Create the HorizontalPodAutoscaler.

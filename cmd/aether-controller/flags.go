@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/internal/process/healthz"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/meshquota"
 	sourcekube "aether.io/aether/internal/source/kube"
 )
@@ -87,6 +88,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.IntVar(&f.common.SharedProxyCertificates, "shared-proxy-certificates", routing.DefaultSharedCertificates, "per-namespace quota for the certificateRefs of those listeners; 0 means unlimited")
 	s.BoolVar(&f.dedicated, "dedicated-gateways", true, "cluster: run dedicated proxies for Gateways that ask for them; if false, the controller needs no permission to manage workloads")
 	s.DurationVar(&f.cluster.ProxyOverlap, "proxy-overlap", provision.DefaultOverlap, "cluster: how long to publish both addresses after a Gateway moves between shared and dedicated proxies; the old address is then served for another fifth of this time")
+	s.Func("host-port-gateway", "cluster: the Gateway, as `NAMESPACE/NAME`, whose ports 80 and 443 get the traffic of the shared proxies' host ports", f.setHostPortGateway)
 	s.StringVar(&f.caMode, "discovery-ca-mode", caAuto, "cluster: "+caAuto+" creates and rotates the CA Secret; "+caExternal+" waits for you to provide it")
 	s.StringVar(&f.cluster.CASecret, "discovery-ca-secret", cakube.DefaultSecret, "cluster: Secret in the release namespace that holds the CA")
 	s.StringVar(&f.cluster.DiscoveryAddress, "discovery-bind", "", "cluster: IP address for the discovery listeners; if empty, listen on all addresses")
@@ -131,7 +133,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	for _, name := range []string{
 		"kubeconfig", "shared-proxy-selector", "proxy-template", "proxy-overlap", "dedicated-gateways", "discovery-ca-mode", "discovery-ca-secret", "discovery-bind",
 		"discovery-port", "discovery-bootstrap-port", "inspect-port", "metrics-bind-address", "health-probe-bind-address", "leader-elect",
-		"detach-draining-agents",
+		"detach-draining-agents", "host-port-gateway",
 		"release-name", "gateway-class", "watch-namespaces", "seed-mesh-config", "mesh-enabled", "mesh-http", "mesh-default-access", "mesh-excluded-runtime-classes", "agent-selector", "registrar-selector", "startup-taint", "metrics-enabled",
 		"webhook-bind-address", "webhook-certificate-dir", "webhook-configuration", "webhook-server-name", "spire-enabled", "spire-workload-socket", "spire-trust-domain",
 	} {
@@ -233,4 +235,13 @@ func (f *flags) check() error {
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+func (f *flags) setHostPortGateway(text string) error {
+	n, valid := key.ParseName(text)
+	if !valid {
+		return errors.New("must be NAMESPACE/NAME")
+	}
+	f.cluster.HostPortGateway = n
+	return nil
 }

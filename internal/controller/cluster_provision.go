@@ -33,7 +33,7 @@ func (k *cluster) setupProvisioning() error {
 	}
 	provisioner, err := provision.New(provision.Config{
 		Client: k.client, Namespace: k.cfg.ReleaseNamespace, Namespaces: cfg.Namespaces, Restored: k.platform.restored,
-		Selector: selector, Template: cfg.ProxyTemplate, Overlap: cfg.ProxyOverlap, SharedOnly: cfg.SharedOnly,
+		Selector: selector, Template: cfg.ProxyTemplate, Overlap: cfg.ProxyOverlap, SharedOnly: cfg.SharedOnly, HostPortGateway: cfg.HostPortGateway,
 		OnProblems: k.reportProvisioning,
 		Warn:       func(about corev1.ObjectReference, reason, note string) { k.events.Warn(about, reason, note) },
 		Log:        k.cfg.Log,

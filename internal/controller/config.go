@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/process/telemetry"
+	"aether.io/aether/internal/routing/key"
 )
 
 // Config configures a controller. Exactly one of Cluster and Standalone must be set.
@@ -66,6 +67,7 @@ type ClusterConfig struct {
 	ProxyTemplate       *workload.Template // nil disables dedicated Gateways
 	SharedOnly          bool               // disable dedicated Gateways, and every request that needs their RBAC permissions
 	ProxyOverlap        time.Duration      // see [provision.DefaultOverlap]
+	HostPortGateway     key.Name           // see [provision.Config]
 
 	Mesh              bool   // run the service mesh
 	AgentSelector     string // labels of the agent pods, as key=value pairs

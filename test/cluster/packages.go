@@ -19,6 +19,7 @@ var packages = map[string]string{
 	"/usr/sbin/runc":      "runc",
 	"/usr/lib/cni/ptp":    "containernetworking-plugins",
 	"/usr/sbin/nft":       "nftables",
+	"/usr/sbin/iptables":  "iptables", // for host ports
 	"/usr/bin/ip":         "iproute2",
 	"/usr/bin/nsenter":    "util-linux",
 	"/usr/bin/mount":      "mount",
@@ -26,8 +27,7 @@ var packages = map[string]string{
 
 // productionPackages lists the additional files of the production profile.
 var productionPackages = map[string]string{
-	"/usr/sbin/iptables": "iptables",
-	"/usr/sbin/ipset":    "ipset",
+	"/usr/sbin/ipset": "ipset",
 }
 
 // missing returns the sorted names of the packages whose files do not exist.

@@ -175,11 +175,13 @@ priorityClassName: {{ . }}
 {{- if not $spread }}
 {{- $spread = list (dict "topologyKey" "kubernetes.io/hostname" "maxSkew" 1 "whenUnsatisfiable" "ScheduleAnyway" "matchLabelKeys" (list "pod-template-hash")) }}
 {{- end }}
+{{- if not (.at.hostPorts).enabled }}
 topologySpreadConstraints:
   {{- range $spread }}
   - labelSelector: {{- toYaml $selector | nindent 6 }}
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* Validates relationships between values that the schema cannot express. */}}

@@ -160,6 +160,15 @@ spec:
         {{- include "aether.podEnvironment" . | nindent 8 }}
       ports:
         - {name: envoy-probe, containerPort: 8084}
+        {{- if (($shared).hostPorts).enabled }}
+        {{- /* The controller's flag --host-port-gateway binds these container ports. */}}
+        {{- with dig "http" 80 $shared.hostPorts | int }}
+        - {name: http, containerPort: 9080, hostPort: {{ . }}, protocol: TCP}
+        {{- end }}
+        {{- with dig "https" 443 $shared.hostPorts | int }}
+        - {name: https, containerPort: 9443, hostPort: {{ . }}, protocol: TCP}
+        {{- end }}
+        {{- end }}
       startupProbe:
         httpGet: {path: /healthz, port: envoy-probe}
         periodSeconds: 1

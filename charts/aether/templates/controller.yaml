@@ -65,6 +65,12 @@ spec:
             - --access-log=/dev/stdout
             - --ack-deadline={{ .Values.controller.ackDeadline }}
             {{- /* helm upgrade --reuse-values from an older chart omits this value, so the flag's default applies. */}}
+            {{- if (.Values.sharedProxy.hostPorts).enabled }}
+            {{- if not (or .Values.sharedProxy.hostPorts.gateway (.Values.ingress).enabled) }}
+            {{- fail "sharedProxy.hostPorts has no Gateway: set sharedProxy.hostPorts.gateway, or ingress.enabled=true" }}
+            {{- end }}
+            - --host-port-gateway={{ .Values.sharedProxy.hostPorts.gateway | default (print .Release.Namespace "/aether-ingress") }}
+            {{- end }}
             {{- if not (kindIs "invalid" .Values.sharedProxy.memoryPerNamespace) }}
             - --shared-proxy-memory={{ .Values.sharedProxy.memoryPerNamespace }}
             {{- end }}

@@ -61,7 +61,7 @@ spec:
   | replace "${SVID_SECONDS}" (mustDateModify .Values.discovery.svidTtl $epoch | unixEpoch) | replace "${WEBHOOK_SECONDS}" $webhookSeconds | fromYamlArray }}
 {{- $disabled := $monitoring.prometheusRule.disabledAlerts | default list }}
 {{- /* Omit the alerts about missing pods for components that the values disable. */}}
-{{- if and (eq (toString .Values.sharedProxy.replicas) "0") (not (.Values.sharedProxy.autoscaling).enabled) }}
+{{- if and (eq (toString .Values.sharedProxy.replicas) "0") (not (.Values.sharedProxy.autoscaling).enabled) (not (.Values.sharedProxy.hostPorts).enabled) }}
 {{- $disabled = append $disabled "AetherNoProxyServing" }}
 {{- end }}
 {{- if not (include "aether.dedicated" .) }}

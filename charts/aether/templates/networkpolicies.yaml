@@ -55,7 +55,8 @@ spec:
   policyTypes: [Ingress]
   ingress:
     # The internal ports to which Gateways' ports are mapped.
-    - ports: [{port: 10000, endPort: 32767, protocol: TCP}, {port: 10000, endPort: 32767, protocol: UDP}]
+    - ports: [{port: 10000, endPort: 32767, protocol: TCP}, {port: 10000, endPort: 32767, protocol: UDP}
+        {{- if (.Values.sharedProxy.hostPorts).enabled }}, {port: 9080, protocol: TCP}, {port: 9443, protocol: TCP}, {port: 9080, protocol: UDP}, {port: 9443, protocol: UDP}{{ end }}]
       {{- with .Values.networkPolicy.trafficFrom }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}

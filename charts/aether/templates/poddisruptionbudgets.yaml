@@ -1,4 +1,8 @@
 {{- $deployments := dict "aether-controller" (list "controller" .Values.controller) "coxswain-shared-proxy" (list "shared-proxy" .Values.sharedProxy) }}
+{{- /* maxUnavailable needs a workload that can be scaled, and a drain skips the pods of a DaemonSet. */}}
+{{- if (.Values.sharedProxy.hostPorts).enabled }}
+{{- $_ := unset $deployments "coxswain-shared-proxy" }}
+{{- end }}
 {{- if include "aether.mesh" . }}
 {{- include "aether.checkMesh" . }}
 {{- $_ := set $deployments "aether-registrar" (list "registrar" .Values.mesh.registrar) }}

@@ -1,12 +1,21 @@
 {{- $c := dict "root" . "component" "shared-proxy" -}}
 {{- $autoscaling := .Values.sharedProxy.autoscaling | default dict -}}
+{{- $hostPorts := (.Values.sharedProxy.hostPorts).enabled -}}
+{{- if and $hostPorts $autoscaling.enabled }}
+{{- fail "sharedProxy.hostPorts runs one proxy on each node, which cannot be autoscaled: disable sharedProxy.autoscaling" }}
+{{- end -}}
 apiVersion: apps/v1
-kind: Deployment
+kind: {{ if $hostPorts }}DaemonSet{{ else }}Deployment{{ end }}
 metadata:
   name: coxswain-shared-proxy
   namespace: {{ .Release.Namespace }}
   labels: {{- include "aether.labels" $c | nindent 4 }}
 spec:
+  {{- if $hostPorts }}
+  minReadySeconds: {{ .Values.proxy.minReadySeconds | default 0 }}
+  {{- /* Two pods on one node cannot have the same host port. */}}
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}
+  {{- else }}
   {{- if not (or $autoscaling.enabled (kindIs "invalid" .Values.sharedProxy.replicas)) }}
   replicas: {{ .Values.sharedProxy.replicas }}
   {{- else }}
@@ -20,6 +29,7 @@ spec:
   progressDeadlineSeconds: {{ add . 600 }}
   {{- end }}
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  {{- end }}
   selector:
     matchLabels: {{- include "aether.selector" $c | nindent 6 }}
   template:

@@ -48,6 +48,7 @@ type facts struct {
 	clients     fact[[]*pod] // proxies, agents and registrars
 	draining    []*pod       // terminating agents that still run; clients omits them
 	deployments fact[[]appsv1.Deployment]
+	proxySets   fact[[]appsv1.DaemonSet] // read only if the shared proxies have no Deployment
 	agentSets   fact[[]appsv1.DaemonSet]
 	events      []corev1.Event // warnings, newest first; they only add detail to findings
 

@@ -63,6 +63,9 @@ func (g *gatherer) gatherWorkloads(ctx context.Context) {
 		pods = concat(pods, listWatched[corev1.Pod](ctx, g, core("pods"), remote.Selector{Labels: workload.AllPods}))
 		g.deployments = concat(g.deployments, listWatched[appsv1.Deployment](ctx, g, apps("deployments"), remote.Selector{Labels: infra.ManagedByLabel + "=" + infra.FieldManager}))
 	}
+	if g.deployment(sharedProxyRole) == nil {
+		g.proxySets = factOf(list[appsv1.DaemonSet](ctx, g, apps("daemonsets"), g.namespace, remote.Selector{Labels: ourLabel + "," + componentLabel + "=" + sharedProxyRole}))
+	}
 	g.clients = factOf(livePods(pods.value), pods.err)
 	g.draining = drainingAgents(pods.value)
 	if g.mesh {

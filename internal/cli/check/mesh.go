@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
+
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
@@ -147,8 +149,13 @@ func checkAgentSet(f *facts, v *verdict) {
 	if f.agentSets.err == nil && len(f.agentSets.value) == 0 {
 		v.fail("%s does not exist", name).fix("%s", f.reapply())
 	}
-	for _, set := range f.agentSets.value {
-		pods := len(f.clientsOf(agentRole))
+	checkDaemonSets(f, v, f.agentSets.value, agentRole, "mesh.agent.nodeSelector")
+}
+
+// checkDaemonSets reports the DaemonSets of a component that lack pods. selector is the Helm value for their nodes.
+func checkDaemonSets(f *facts, v *verdict, sets []appsv1.DaemonSet, role, selector string) {
+	for _, set := range sets {
+		name, pods := f.qualified("DaemonSet", set.Name), len(f.clientsOf(role))
 		switch event := f.event(&set, "FailedCreate"); {
 		case event != "" && pods < max(1, int(set.Status.DesiredNumberScheduled)):
 			fix := "change the quota or admission policy that the message names"
@@ -157,7 +164,7 @@ func checkAgentSet(f *facts, v *verdict) {
 			}
 			v.fail("%s cannot create pods: %s", name, event).fix("%s", fix)
 		case pods == 0:
-			v.fail("%s has no pods", name).fix("check mesh.agent.nodeSelector, and run: kubectl --namespace %s describe daemonset/%s", f.namespace, set.Name)
+			v.fail("%s has no pods", name).fix("check %s, and run: kubectl --namespace %s describe daemonset/%s", selector, f.namespace, set.Name)
 		}
 	}
 }

@@ -84,3 +84,8 @@ func TestDrainingAgentsMustStayCurrent(t *testing.T) {
 		expectOne(t, want, f, checkAgents, want)
 	}
 }
+
+func TestSharedProxiesCanBeADaemonSet(t *testing.T) {
+	f := &facts{proxySets: factOf([]appsv1.DaemonSet{{}}, nil)}
+	expectOne(t, "no pods", f, checkProxies, "failed … DaemonSet … has no pods … sharedProxy.nodeSelector")
+}

@@ -37,13 +37,14 @@ func checkProxies(f *facts, v *verdict) {
 			v.warn("Envoy rejects %s", printer.Plural(len(p.seen.Refused), "resource")).about(p.String()).fix(`run "aetherctl status" to see the objects that cause it`)
 		}
 	}
-	if v.known(f.deployments.err, f.clients.err) {
+	if v.known(f.deployments.err, f.clients.err, f.proxySets.err) {
 		for n, d := range f.deployments.value {
 			if role := d.Spec.Template.Labels[componentLabel]; role == sharedProxyRole || role == dedicatedProxyRole {
 				checkCreation(&f.deployments.value[n], countPods(&d, pods), Failed, v)
 			}
 		}
-		if f.deployment(sharedProxyRole) == nil {
+		checkDaemonSets(f, v, f.proxySets.value, sharedProxyRole, "sharedProxy.nodeSelector")
+		if f.deployment(sharedProxyRole) == nil && len(f.proxySets.value) == 0 {
 			v.fail("%s does not exist", f.qualified("Deployment", "coxswain-shared-proxy")).fix("%s", f.reapply())
 		}
 	}

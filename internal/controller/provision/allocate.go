@@ -20,7 +20,7 @@ type allocations map[key.Name]map[uint32]uint32
 // pool with the same range.
 func (p *planner) allocate(now, before map[key.Name]slot) allocations {
 	out := allocations{}
-	shared := pool{taken: map[uint32]bool{}, last: p.Last}
+	shared := pool{taken: map[uint32]bool{}, last: p.Last, host: p.HostPortGateway}
 	var list []slot
 	for _, gw := range p.Wanted {
 		for _, s := range []slot{now[gw.Gateway], before[gw.Gateway]} {
@@ -71,7 +71,8 @@ func (p *planner) isFrozen(s *corev1.Service) bool {
 type pool struct {
 	existing map[key.Name]map[uint32]uint32 // current allocations, by Service and Gateway port
 	taken    map[uint32]bool
-	last     uint32 // most recently allocated port, or 0
+	last     uint32   // most recently allocated port, or 0
+	host     key.Name // the Gateway that has the host ports, if any
 }
 
 // next returns a free port, or false if there is none. It allocates round-robin, because a load
@@ -101,7 +102,7 @@ func (a *pool) restore(list []slot) {
 		a.existing[s.at] = map[uint32]uint32{}
 		ports, wanted := infra.Ports(s.existing), s.PortNumbers()
 		for _, p := range slices.Sorted(maps.Keys(ports)) {
-			if slices.Contains(wanted, p) && !a.taken[ports[p]] {
+			if slices.Contains(wanted, p) && ports[p] >= infra.FirstPort && !a.taken[ports[p]] {
 				a.taken[ports[p]] = true
 				a.existing[s.at][p] = ports[p]
 			}
@@ -113,6 +114,10 @@ func (a *pool) restore(list []slot) {
 func (a *pool) assign(s slot, out allocations) {
 	mapped := map[uint32]uint32{}
 	for _, p := range s.PortNumbers() {
+		if in := infra.HostPortTarget(p); in != 0 && s.Gateway == a.host && !a.taken[in] {
+			mapped[p] = in
+			continue
+		}
 		if kept, has := a.existing[s.at][p]; has {
 			mapped[p] = kept
 			continue

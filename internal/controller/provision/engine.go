@@ -57,6 +57,8 @@ type Config struct {
 	// SharedOnly limits the engine to Services in the release namespace, so Client needs no other
 	// permission. The objects of earlier dedicated Gateways stay unchanged.
 	SharedOnly bool
+	// HostPortGateway receives the traffic of the shared proxies' host ports. Optional.
+	HostPortGateway key.Name
 	// Restored returns a channel that is closed at the next etcd restore. Optional.
 	Restored func() <-chan struct{}
 	// OnProblems receives all current provisioning problems whenever they change. It must not call the

@@ -30,6 +30,8 @@ type Input struct {
 	Now       time.Time
 	Overlap   time.Duration // how long both Services are published during a migration
 	Linger    time.Duration // how long the old Service keeps working after that
+	// HostPortGateway receives the traffic of the shared proxies' host ports. Optional.
+	HostPortGateway key.Name
 }
 
 // Plan lists the changes to make.

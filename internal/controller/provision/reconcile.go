@@ -48,7 +48,7 @@ func (e *Engine) gather() (in Input, complete bool) {
 	defer e.mu.Unlock()
 	in = Input{
 		Namespace: e.c.Namespace, Selector: e.c.Selector, Blocked: map[key.Name]bool{},
-		Now: time.Now(), Overlap: e.c.Overlap, Linger: e.c.Overlap / lingerDivisor,
+		Now: time.Now(), Overlap: e.c.Overlap, Linger: e.c.Overlap / lingerDivisor, HostPortGateway: e.c.HostPortGateway,
 	}
 	existing := map[key.Name]*corev1.Service{}
 	for _, f := range e.desired {

@@ -35,7 +35,8 @@ type cluster struct {
 	ready    map[key.Name]bool // Services with a ready endpoint
 	clock    int64             // source of creation timestamps
 	now      time.Time
-	last     uint32 // most recently allocated internal port
+	last     uint32   // most recently allocated internal port
+	host     key.Name // the Gateway with the host ports
 }
 
 const (
@@ -66,7 +67,7 @@ func (c *cluster) existing() []*corev1.Service {
 func (c *cluster) reconcile(wanted ...infra.Spec) provision.Plan {
 	p := provision.Services(provision.Input{
 		Namespace: namespace, Selector: selector(), Wanted: wanted, Existing: c.existing(), Ready: func(n key.Name) bool { return c.ready[n] },
-		Now: c.now, Overlap: overlap, Linger: linger, Last: c.last,
+		Now: c.now, Overlap: overlap, Linger: linger, Last: c.last, HostPortGateway: c.host,
 	})
 	c.last = p.Last
 	for _, a := range p.Apply {
@@ -315,5 +316,22 @@ func TestTCPAndUDPPortsWithOneNumberShareAnInternalPort(t *testing.T) {
 	}
 	if p := c.reconcile(gw); len(p.Apply) > 0 {
 		t.Error("an up-to-date Service was applied again")
+	}
+}
+
+func TestOnlyOneGatewayGetsTheHostPorts(t *testing.T) {
+	c, a, b := newCluster(), gateway("shop", "a", 80, 443, 9080), gateway("shop", "b", 80, 443)
+	for _, host := range []key.Name{{}, a.Gateway, a.Gateway, b.Gateway, {}} {
+		c.host = host
+		c.reconcile(a, b)
+		for _, gw := range []infra.Spec{a, b} {
+			got := infra.Ports(c.services[at(gw)])
+			for _, port := range gw.Ports {
+				fixed := gw.Gateway == host && port != 9080
+				if fixed && got[port] != infra.HostPortTarget(port) || !fixed && got[port] < infra.FirstPort {
+					t.Errorf("with host ports for %s, %s has the ports %v", host, gw.Gateway, got)
+				}
+			}
+		}
 	}
 }

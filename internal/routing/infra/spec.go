@@ -22,6 +22,24 @@ const (
 	LastPort  = 32767
 )
 
+// The internal ports for ports 80 and 443 of the Gateway that has the host ports of the shared proxies. The Helm chart
+// repeats them. They are outside the range, so that no other Gateway ever gets the traffic of a host port.
+const (
+	HostHTTPPort  = 9080
+	HostHTTPSPort = 9443
+)
+
+// HostPortTarget returns the internal port behind the host port for a Gateway port, or 0.
+func HostPortTarget(port uint32) uint32 {
+	switch port {
+	case 80:
+		return HostHTTPPort
+	case 443:
+		return HostHTTPSPort
+	}
+	return 0
+}
+
 const (
 	// FieldManager is the controller's field manager for server-side apply.
 	FieldManager = "aether-controller"

@@ -62,7 +62,8 @@ func Ports(s *corev1.Service) map[uint32]uint32 {
 
 func internalPort(p corev1.ServicePort) (port uint32, valid bool) {
 	in := p.TargetPort.IntValue()
-	return uint32(in), p.Port > 0 && in >= FirstPort && in <= LastPort
+	ofHost := in > 0 && uint32(in) == HostPortTarget(uint32(p.Port))
+	return uint32(in), ofHost || p.Port > 0 && in >= FirstPort && in <= LastPort
 }
 
 // Addresses returns the IPs or hostnames of a LoadBalancer Service, or the cluster IPs of any other

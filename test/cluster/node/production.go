@@ -52,7 +52,7 @@ func (c Config) runtime() runtime {
 	if c.Production == nil {
 		return runtime{
 			program: "containerd", path: systemPath, config: "containerd.toml", conflist: "pods.conflist",
-			plugins: []string{loopback, ipam, filepath.Join(pluginDir, "ptp")},
+			plugins: []string{loopback, ipam, filepath.Join(pluginDir, "ptp"), filepath.Join(pluginDir, "portmap")},
 		}
 	}
 	return runtime{

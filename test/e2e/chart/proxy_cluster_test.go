@@ -184,3 +184,17 @@ func TestRolloutSettingsReachAllProxies(t *testing.T) {
 		}
 	}
 }
+
+func TestHostPortsLeadToTheReservedPorts(t *testing.T) {
+	rendered := render(t, noCertificate, "--set=sharedProxy.hostPorts.enabled=true,sharedProxy.hostPorts.gateway=edge/web")
+	targets := map[int32]int32{}
+	for _, p := range findObject[appsv1.DaemonSet](t, rendered, "DaemonSet", "coxswain-shared-proxy").Spec.Template.Spec.Containers[0].Ports {
+		targets[p.HostPort] = p.ContainerPort
+	}
+	if targets[80] != infra.HostHTTPPort || targets[443] != infra.HostHTTPSPort || !strings.Contains(rendered, "--host-port-gateway=edge/web\n") {
+		t.Errorf("the host ports lead to %v, or the controller lacks its flag", targets)
+	}
+	if sharedDeployment(t, rendered) != nil || strings.Count(rendered, "hostPort:") != 2 {
+		t.Error("the Deployment remains, or dedicated proxies have host ports")
+	}
+}

@@ -175,6 +175,7 @@ func TestInvalidValuesAreRejected(t *testing.T) {
 		"mesh.agent.envoy.logLevel=loud": "at '/mesh/agent/envoy/logLevel'",
 		"mesh.removal.hook=true":         "at '/mesh/removal/hook'",
 		"mesh.enabled=true,mesh.agent=null,mesh.registrar=null,mesh.cni=null,mesh.removal=null":  "upgrade with --reset-then-reuse-values",
+		"sharedProxy.hostPorts.enabled=true":                                                     "hostPorts has no Gateway",
 		"sharedProxy.listenersPerNamespace=-1":                                                   "at '/sharedProxy/listenersPerNamespace'",
 		"dedicatedGateways.enabled=no":                                                           "at '/dedicatedGateways/enabled'",
 		"monitoring.podMonitor.interval=30":                                                      "at '/monitoring/podMonitor/interval'",
