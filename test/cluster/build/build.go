@@ -72,6 +72,11 @@ func Collector(root string) Program {
 	return Program{Name: "collector", Dir: filepath.Join(root, "tools/collector")}
 }
 
+// DNSPlan returns a program that runs the sources and the planner of external-dns. root is the repository root.
+func DNSPlan(root string) Program {
+	return Program{Name: "dnsplan", Dir: filepath.Join(root, "tools/dnsplan")}
+}
+
 // MeshEcho returns the "server" or the "client" of Istio's echo application, which the Gateway API mesh
 // conformance tests use. root is the repository root.
 func MeshEcho(root, command string) Program {

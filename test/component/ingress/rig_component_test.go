@@ -109,6 +109,7 @@ func newRig(t *testing.T, spec string) *rig {
 	t.Cleanup(func() { must.NoError(t, r.plane.Close()) })
 	r.graph = must.Get(routing.New(routing.Config{
 		ControllerName: controller, ReleaseNamespace: release, Address: "127.0.0.1", PortOffset: uint32(r.offset),
+		PublishAddresses: []string{"127.0.0.1"},
 	}))(t)
 	r.apply(t, base, parameters(spec), certificate(t, "edge", "fallback", "fallback.test", "*.wild.test"), class("nginx", "dialect: IngressNginx"), class("standard", ""),
 		r.service(t, echo.Config{Name: "a"}), r.service(t, echo.Config{Name: "b"}), r.service(t, echo.Config{Name: "c"}))
