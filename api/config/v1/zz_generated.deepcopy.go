@@ -1240,10 +1240,20 @@ func (in *IngressParametersSpec) DeepCopyInto(out *IngressParametersSpec) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.NamespaceSelector != nil {
+		in, out := &in.NamespaceSelector, &out.NamespaceSelector
+		*out = new(metav1.LabelSelector)
+		(*in).DeepCopyInto(*out)
+	}
 	if in.PublishStatus != nil {
 		in, out := &in.PublishStatus, &out.PublishStatus
 		*out = new(bool)
 		**out = **in
+	}
+	if in.PublishAddresses != nil {
+		in, out := &in.PublishAddresses, &out.PublishAddresses
+		*out = make([]string, len(*in))
+		copy(*out, *in)
 	}
 	if in.DefaultBackend != nil {
 		in, out := &in.DefaultBackend, &out.DefaultBackend
@@ -1261,6 +1271,11 @@ func (in *IngressParametersSpec) DeepCopyInto(out *IngressParametersSpec) {
 		in, out := &in.AllowedResponseHeaders, &out.AllowedResponseHeaders
 		*out = make([]string, len(*in))
 		copy(*out, *in)
+	}
+	if in.AllowSnippets != nil {
+		in, out := &in.AllowSnippets, &out.AllowSnippets
+		*out = new(bool)
+		**out = **in
 	}
 	if in.StrictTransportSecurity != nil {
 		in, out := &in.StrictTransportSecurity, &out.StrictTransportSecurity

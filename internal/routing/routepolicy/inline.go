@@ -25,6 +25,9 @@ type Inline struct {
 type Options struct {
 	Pages *traffic.WholePages // nil lets error pages replace only the body
 
+	// SecretNamespace replaces the policy's namespace for its Secrets, unless it is empty.
+	SecretNamespace string
+
 	DecodedPaths bool   // see [route.CaptureConfig]
 	UserPerEntry bool   // each entry of the password Secret is a user
 	LenientUsers  bool   // the password file may have lines that admit nobody

@@ -70,6 +70,7 @@ func (x *run) authenticate(s state, r *expansion.Rule, filter *configv1.ClientIP
 		spec.Basic, r.Options.UserPerEntry = in.auth.basic, in.auth.userPerEntry
 		r.Options.LenientUsers, r.Options.DenialCookies = true, in.auth.alwaysSetCookie
 		spec.Satisfy = in.auth.satisfy
+		r.Options.SecretNamespace = in.passwordNamespace
 		if in.auth.external != nil {
 			if spec.External, err = x.externalCheck(in, x.site.Host); hostVariable.MatchString(string(in.auth.external.URL)) {
 				r.Variant = x.site.Host
