@@ -209,8 +209,16 @@ ingress:
   # Low, Medium, High or Critical. An Ingress with an annotation of a higher risk is not served. If empty, there is no
   # limit. Requires the dialect IngressNginx.
   maxAnnotationRisk: ""
-  # Let annotations use the Secrets and ConfigMaps of other namespaces. Requires the dialect IngressNginx.
+  # Let annotations use the Secrets of other namespaces. Requires the dialect IngressNginx.
   allowCrossNamespaceResources: false
+  # Headers that the annotation custom-headers can set. If empty, it can set any. Requires the dialect IngressNginx.
+  allowedResponseHeaders: []
+  # Prefixes of the Ingress paths that need no credentials. If empty, only ACME challenges are exempt. Requires the
+  # dialect IngressNginx.
+  noAuthPaths: []
+  # Prefixes of the Ingress paths that are not redirected to HTTPS. If empty, only ACME challenges are exempt. Requires
+  # the dialect IngressNginx.
+  noTLSRedirectPaths: []
   # nginx directives that follow the configuration-snippet of every Ingress. Requires the dialect IngressNginx.
   commonSnippet: ""
   # Strict-Transport-Security header of HTTPS responses. null selects one year with includeSubDomains, and "" omits the

@@ -142,8 +142,7 @@ type IngressParametersSpec struct {
 	// +optional
 	MaxAnnotationRisk AnnotationRisk `json:"maxAnnotationRisk,omitempty"`
 
-	// Lets the annotations of every Ingress use the Secrets and ConfigMaps of all watched namespaces, without a
-	// ReferenceGrant.
+	// Lets the annotations of every Ingress use the Secrets of all watched namespaces, without a ReferenceGrant.
 	// +optional
 	AllowCrossNamespaceResources bool `json:"allowCrossNamespaceResources,omitempty"`
 

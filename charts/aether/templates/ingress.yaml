@@ -9,7 +9,7 @@
 {{- fail "ingress.enabled is true, but the cluster has no IngressParameters CRD: install or upgrade the aether-crds chart first" }}
 {{- end }}
 {{- $spec := dict "gatewayRef" (dict "name" $name) "dialect" $dialect "publishStatus" (ne (toString $ingress.publishStatus) "false") }}
-{{- range $field := list "additionalClasses" "serveWithoutClass" "namespaceSelector" "publishAddresses" "defaultBackend" "annotationPrefix" "defaultAnnotations" "commonSnippet" "maxAnnotationRisk" "allowCrossNamespaceResources" }}
+{{- range $field := list "additionalClasses" "serveWithoutClass" "namespaceSelector" "publishAddresses" "defaultBackend" "annotationPrefix" "defaultAnnotations" "commonSnippet" "maxAnnotationRisk" "allowCrossNamespaceResources" "allowedResponseHeaders" "noAuthPaths" "noTLSRedirectPaths" }}
 {{- with index $ingress $field }}
 {{- $_ := set $spec $field . }}
 {{- end }}
@@ -20,7 +20,7 @@
 {{- if kindIs "string" $ingress.strictTransportSecurity }}
 {{- $_ := set $spec "strictTransportSecurity" $ingress.strictTransportSecurity }}
 {{- end }}
-{{- range $field := list "annotationPrefix" "defaultAnnotations" "commonSnippet" "strictTransportSecurity" "allowSnippets" "maxAnnotationRisk" "allowCrossNamespaceResources" }}
+{{- range $field := list "annotationPrefix" "defaultAnnotations" "commonSnippet" "strictTransportSecurity" "allowSnippets" "maxAnnotationRisk" "allowCrossNamespaceResources" "allowedResponseHeaders" "noAuthPaths" "noTLSRedirectPaths" }}
 {{- if and (hasKey $spec $field) (ne $dialect "IngressNginx") }}
 {{- fail (printf "ingress.%s has no effect in the dialect %s: set ingress.dialect=IngressNginx, or remove the value" $field $dialect) }}
 {{- end }}
