@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 )
@@ -31,8 +32,9 @@ type Cluster struct {
 	// RouteRetry omits the default retry policy, which would override that of a route.
 	RouteRetry bool
 	// Unverified selects TLS that accepts any certificate, unless TLS is set.
-	Unverified bool
-	Origin     []object.Key
+	Unverified  bool
+	Certificate string // SDS name of the client certificate for Unverified; optional
+	Origin      []object.Key
 }
 
 // Protocol is the protocol used to connect to a backend.
@@ -141,8 +143,8 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 	}
 	c.Tuning.configure(m, c.Protocol)
 	// A Gateway's name may contain dots, but Envoy ends the cluster label of a metric at the first one.
-	if strings.Contains(c.Name, ".") {
-		m.AltStatName = strings.ReplaceAll(c.Name, ".", "_")
+	if label := strings.ReplaceAll(clustername.WithoutOptions(c.Name), ".", "_"); label != c.Name {
+		m.AltStatName = label
 	}
 	if c.TLS != nil {
 		m.TransportSocket, err = c.TLS.transportSocket(c.Protocol)

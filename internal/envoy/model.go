@@ -72,6 +72,7 @@ const (
 // disabled.
 type UpstreamTLS struct {
 	ServerName  string        // SNI to send; lower case, no wildcard
+	OmitSNI     bool          // ServerName is not sent
 	Names       []SubjectName // the server certificate must have one of these names; required
 	Trust       string        // SDS name of a Trust; set either this or TrustFile
 	TrustFile   string        // path of a PEM CA bundle on the proxy's file system

@@ -21,6 +21,8 @@ type Pool struct {
 	Windows         wire.Windows // used only with HTTP/2
 	ResponseHeaders wire.HeaderLimit
 	NoEjection      bool // disables outlier detection
+	// LongPauses omits TCP_USER_TIMEOUT. A longer value would also delay the result of keepalive probes.
+	LongPauses bool
 }
 
 const (
@@ -48,7 +50,7 @@ func (p Pool) connectTimeout(secure bool) *durationpb.Duration {
 // socketOptions omits the user timeout for opaque streams, because a busy database may stop reading for a long time.
 func (p Pool) socketOptions(protocol Protocol) *corev3.BindConfig {
 	options := wire.BufferLimits(p.ReceiveBuffer)
-	if protocol != TCP && p.Keepalive.IdleSeconds != 0 {
+	if protocol != TCP && !p.LongPauses && p.Keepalive.IdleSeconds != 0 {
 		options = append(options, p.Keepalive.UserTimeout())
 	}
 	return &corev3.BindConfig{SocketOptions: options}

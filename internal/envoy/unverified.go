@@ -18,13 +18,16 @@ func (n ServerName) Validate() error {
 	return checkServerName(string(n))
 }
 
-// unverifiedSocket returns TLS settings that accept any certificate. They never include a client certificate.
+// unverifiedSocket returns TLS settings that accept any certificate.
 func (c Cluster) unverifiedSocket() (*corev3.TransportSocket, error) {
 	m := &tlsv3.UpstreamTlsContext{CommonTlsContext: protocolContext(c.Protocol), Sni: string(c.Tuning.ServerName)}
 	acceptAllKeys(m.GetCommonTlsContext().GetTlsParams())
 	m.CommonTlsContext.TlsParams.CipherSuites = unverifiedCipherSuites
 	if m.GetSni() == "" && checkServerName(c.External.Host) == nil {
 		m.Sni = c.External.Host
+	}
+	if c.Certificate != "" {
+		m.CommonTlsContext.TlsCertificateSdsSecretConfigs = []*tlsv3.SdsSecretConfig{{Name: c.Certificate, SdsConfig: wire.ADS(secretWait)}}
 	}
 	var packer wire.Packer
 	socket := packer.TransportSocket("envoy.transport_sockets.tls", m)

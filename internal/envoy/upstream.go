@@ -73,6 +73,9 @@ func (n SubjectName) check() error {
 func (t UpstreamTLS) transportSocket(p Protocol) (*corev3.TransportSocket, error) {
 	common := t.commonContext(p)
 	acceptAllKeys(common.GetTlsParams())
+	if t.OmitSNI {
+		t.ServerName = ""
+	}
 	var packer wire.Packer
 	socket := packer.TransportSocket("envoy.transport_sockets.tls", &tlsv3.UpstreamTlsContext{CommonTlsContext: common, Sni: t.ServerName})
 	return socket, packer.Err()

@@ -555,7 +555,7 @@ spec:
                       rule: self.matches('^([0-9]{1,5}(h|m|s|ms)){1,4}$')
                   codes:
                     description: |-
-                      Response statuses to retry, for all methods. Failed connections are always retried. Resets and attempts that
+                      Response statuses to retry, by default for all methods. Failed connections are always retried. Resets and attempts that
                       time out are retried for idempotent methods.
                     items:
                       format: int32
@@ -565,6 +565,10 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: set
+                  codesOnlyIfIdempotent:
+                    description: Limits codes to the methods GET, HEAD, OPTIONS, TRACE,
+                      PUT and DELETE. Default false.
+                    type: boolean
                 type: object
               retryNonIdempotent:
                 description: |-

@@ -60,7 +60,8 @@ func (a *analysis) lintExternalNames() {
 	allowed := maps.Clone(a.statuses)
 	for _, s := range a.apply(deny).Statuses {
 		for _, cause := range s.Causes {
-			if s.Key.Kind == object.Ingress && verdictOf(cause) == Unsupported && !slices.Contains(allowed[s.Key].Causes, cause) {
+			matters := verdictOf(cause) == Unsupported || cause.Reason == report.ReasonBehaviorDiffers // a mirror gives the latter
+			if s.Key.Kind == object.Ingress && matters && !slices.Contains(allowed[s.Key].Causes, cause) {
 				a.reportDifference(s.Key, code.IngressExternalName, cause.Path, "the proxy must connect to an external name; set spec.backends.allowExternalNames to true in the GatewayParameters")
 			}
 		}

@@ -144,9 +144,25 @@ func (w *ingressWalk) env() expansion.Env {
 	}
 }
 
+func (w *ingressWalk) upstream(u expansion.Upstream) {
+	if u.TLS != nil && u.TLS.Secret != "" {
+		w.secret(u.TLS.Field, key.Name{Namespace: w.from.Namespace, Name: u.TLS.Secret}, anyCertificate)
+	}
+	switch {
+	case u.Mirror == nil:
+	case u.Mirror.Service == key.Name{}:
+		w.a.mayUseExternalNames = true
+	default:
+		w.backend(u.Mirror.Backend)
+	}
+}
+
 func (w *ingressWalk) expand(e expansion.Expander) {
 	for _, h := range e.Hosts() {
 		for _, rule := range e.Rules(expansion.Site{Host: h.Name, Secure: true}) {
+			if rule.Owner == key.NameOf(w.from) {
+				w.upstream(rule.Upstream)
+			}
 			for _, b := range rule.Backends {
 				if b.Field == "" && rule.Name == expansion.DefaultRule { // the default backend of the class
 					w.backend(b)

@@ -80,6 +80,7 @@ func (m *migration) rule(r *rule) printedRule {
 	}
 	out := printedRule{auth: m.authPolicy(r), traffic: r.trafficPolicy()}
 	out.Filters, out.BackendRefs = r.filters(), m.backendRefs(r)
+	out.Filters = append(out.Filters, m.mirrorFilters(r)...)
 	for _, own := range r.matches {
 		out.Matches = append(out.Matches, own.object())
 	}
@@ -117,6 +118,10 @@ func (m *migration) check(r *rule) error {
 			return err
 		}
 	}
+	err := r.convertSecretTLS()
+	if err != nil {
+		return err
+	}
 	return r.convertCaptures()
 }
 
@@ -152,6 +157,7 @@ func (m *migration) backendRefs(r *rule) (list []gatewayv1.HTTPBackendRef) {
 		list = append(list, gatewayv1.HTTPBackendRef{BackendRef: ref})
 		service, port := m.servicePort(b)
 		r.site.ingress.needs.externalNames = r.site.ingress.needs.externalNames || service.Spec.Type == corev1.ServiceTypeExternalName
+		r.noteConnection(b, service, port)
 		if r.HTTP2 && deref(port.AppProtocol) != h2c {
 			r.site.ingress.note(Warning, cmp.Or(b.Field, r.field()), "the backend needs HTTP/2; set appProtocol: %s on port %d of Service %s", h2c, b.Port, b.Service)
 		}

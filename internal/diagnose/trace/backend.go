@@ -26,7 +26,7 @@ func (a *attempt) decideBackends(plaintext string) {
 		if a.Gateway == "" && in.call.Method != "" && plaintext == "" && a.lacksRoutes() {
 			in.doubt = "routes cannot be listed"
 		}
-		if to.Unverified || slices.ContainsFunc(a.Policies, func(p Policy) bool {
+		if to.Unverified || to.Suffix.Options().TLS.Secret != "" || slices.ContainsFunc(a.Policies, func(p Policy) bool {
 			return p.Detail == backendTLS && p.Target == to.Service.Object(object.Service).String()
 		}) {
 			in.plaintext = "TLS to the backend bypasses the mesh"

@@ -80,6 +80,9 @@ func describeFilters(r route.Route, backend func(string) string) []Filter {
 	}
 	if r.Retry != nil {
 		detail := fmt.Sprintf("attempts %d, codes %v", r.Retry.Attempts, r.Retry.Codes)
+		if r.Retry.CodesOnlyIfIdempotent {
+			detail += " for idempotent methods"
+		}
 		if r.GRPC {
 			detail += fmt.Sprintf(", gRPC statuses %v", r.Retry.GRPCStatuses())
 		}

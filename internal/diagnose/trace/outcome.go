@@ -47,7 +47,13 @@ func (r selectedRule) service(cluster string) key.Service {
 	return key.Service{}
 }
 
-func (r selectedRule) backendName(cluster string) string { return backendName(r.service(cluster)) }
+func (r selectedRule) backendName(cluster string) string {
+	s := r.service(cluster)
+	if s == (key.Service{}) { // a mirror to a host without a Service
+		return cluster
+	}
+	return backendName(s)
+}
 
 func backendName(s key.Service) string { return fmt.Sprintf("%s:%d", s.Service, s.Port) }
 
@@ -133,6 +139,9 @@ func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
 	o.Backend = a.useBackend(s)
 	if s.Unverified {
 		a.note("backend %s is reached over TLS, without verifying its certificate", o.Backend)
+	}
+	if name := s.Suffix.Options().TLS.VerifiedName; name != "" {
+		a.note("backend %s is reached over TLS; requests fail unless its certificate is valid for %s", o.Backend, name)
 	}
 	if of.Dropped != "" {
 		a.note("backend %s: %s", o.Backend, of.Dropped)

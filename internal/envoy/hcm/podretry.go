@@ -36,7 +36,7 @@ func markRetriable(replies *hcmv3.LocalReplyConfig) {
 	for _, m := range replies.GetMappers() {
 		m.HeadersToAdd = mark(mesh.RetriableUnsent)
 	}
-	idempotent := headerMatches(":method", strings.Join(idempotentMethods(), "|"))
+	idempotent := headerMatches(":method", strings.Join(wire.IdempotentMethods(), "|"))
 	nonIdempotent := proto.CloneOf(idempotent)
 	nonIdempotent.GetHeaderFilter().GetHeader().InvertMatch = true
 	replies.Mappers = append(replies.Mappers,

@@ -9,11 +9,6 @@ import (
 // retryFilter is the name of the filter that marks idempotent requests.
 const retryFilter = "aether.retry"
 
-// idempotentMethods returns the methods of RFC 9110, 9.2.2.
-func idempotentMethods() []string {
-	return []string{"GET", "HEAD", "PUT", "DELETE", "OPTIONS", "TRACE"}
-}
-
 // retryIdempotent returns a filter that lets the router resend an idempotent request if the backend
 // closes the connection or stream before it responds.
 //
@@ -23,6 +18,6 @@ func idempotentMethods() []string {
 func retryIdempotent() (*matchingv3.ExtensionWithMatcher, error) {
 	var p wire.Packer
 	mark := requestMutations(set("x-envoy-retry-on", "reset", overwrite))
-	filter := onlyIf(&p, methodIn(&p, idempotentMethods()...), retryFilter, mark)
+	filter := onlyIf(&p, methodIn(&p, wire.IdempotentMethods()...), retryFilter, mark)
 	return filter, p.Err()
 }

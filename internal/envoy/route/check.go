@@ -227,6 +227,9 @@ func (f Filters) check(p PathMatch) error {
 		if err := checkCluster(m.Cluster); err != nil {
 			return check.Within(fmt.Sprintf("mirror %q", m.Cluster), err)
 		}
+		if err := (Rewrite{Host: m.Host}).check(p); err != nil {
+			return check.Within("mirror", err)
+		}
 		if m.PerMillion < 1 || m.PerMillion > Million {
 			return check.Invalid(fmt.Sprintf("mirror %q", m.Cluster), "%d per million is out of range: must be between 1 and 1000000", m.PerMillion)
 		}

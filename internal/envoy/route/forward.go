@@ -69,7 +69,7 @@ func (r Route) hasBackendHeaderChanges() bool {
 // the share and the mirrored requests with the same random value, so the fraction is scaled into the
 // share's range. Using millionths keeps mirroring independent of the choice among weighted clusters.
 func (s share) mirror(m Mirror) *routev3.RouteAction_RequestMirrorPolicy {
-	p := &routev3.RouteAction_RequestMirrorPolicy{Cluster: m.Cluster, DisableShadowHostSuffixAppend: true}
+	p := &routev3.RouteAction_RequestMirrorPolicy{Cluster: m.Cluster, DisableShadowHostSuffixAppend: true, HostRewriteLiteral: m.Host}
 	if m.PerMillion < Million {
 		// Round up so that a small fraction of a non-empty share does not become zero.
 		part := (uint64(s.below-s.from)*uint64(m.PerMillion) + Million - 1) / Million

@@ -164,6 +164,7 @@ const (
 type Mirror struct {
 	Cluster    string
 	PerMillion uint32 // fraction of requests to mirror, 1 to 1000000
+	Host       string // may include a port; empty keeps the request's host
 }
 
 // Million is the PerMillion value that selects all requests.

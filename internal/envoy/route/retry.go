@@ -69,6 +69,8 @@ type Retry struct {
 	PerTry   time.Duration // limit of one attempt, until its response starts; 0 disables it
 	// NonIdempotent repeats a request of any method after a reset or after PerTry, although it may have been processed.
 	NonIdempotent bool
+	// CodesOnlyIfIdempotent limits Codes to idempotent methods, which excludes gRPC calls.
+	CodesOnlyIfIdempotent bool
 }
 
 func (r *Retry) check() error {
@@ -104,6 +106,9 @@ func GRPCStatus(code uint32) string {
 
 // GRPCStatuses returns the statuses that are retried on a gRPC route.
 func (r *Retry) GRPCStatuses() []string {
+	if r.CodesOnlyIfIdempotent {
+		return nil
+	}
 	var list []string
 	for _, code := range r.Codes {
 		if status := GRPCStatus(code); status != "" && !slices.Contains(list, status) {
@@ -145,11 +150,7 @@ func (r *Retry) apply(p *wire.Packer, m *routev3.Route, grpc bool) {
 		header("x-envoy-retry-on", retryOn, add),
 		header("x-envoy-max-retries", fmt.Sprint(r.Attempts), overwrite))
 	if len(r.Codes) > 0 {
-		codes := make([]string, len(r.Codes))
-		for i, code := range r.Codes {
-			codes[i] = fmt.Sprint(code)
-		}
-		m.RequestHeadersToAdd = append(m.RequestHeadersToAdd, header("x-envoy-retriable-status-codes", strings.Join(codes, ","), overwrite))
+		m.RequestHeadersToAdd = append(m.RequestHeadersToAdd, header("x-envoy-retriable-status-codes", r.codesFormat(), overwrite))
 	}
 	if statuses := r.GRPCStatuses(); grpc && len(statuses) > 0 {
 		conditions := strings.ToLower(strings.ReplaceAll(strings.Join(statuses, ","), "_", "-"))
@@ -161,6 +162,19 @@ func (r *Retry) apply(p *wire.Packer, m *routev3.Route, grpc bool) {
 	case r.PerTry > 0:
 		m.GetRoute().RetryPolicy = &routev3.RetryPolicy{PerTryTimeout: durationpb.New(r.PerTry)}
 	}
+}
+
+// codesFormat returns the format string for the statuses that a request is retried after.
+func (r *Retry) codesFormat() string {
+	codes := make([]string, len(r.Codes))
+	for i, code := range r.Codes {
+		codes[i] = fmt.Sprint(code)
+	}
+	list := strings.Join(codes, ",")
+	if !r.CodesOnlyIfIdempotent {
+		return list
+	}
+	return "%CEL(request.method in ['" + strings.Join(wire.IdempotentMethods(), "','") + "'] ? '" + list + "' : '')%"
 }
 
 // backoffPolicy returns the policy that replaces that of the cluster, because no header sets the backoff.

@@ -65,7 +65,7 @@ func goldens() map[string]Route {
 		},
 		"mirrors": {
 			Name: "shop/cart/0/0", Backends: to("shop/cart/80"),
-			Filters: Filters{Mirrors: []Mirror{{"shop/spy/80", Million}, {"shop/next/80", 333_333}}},
+			Filters: Filters{Mirrors: []Mirror{{Cluster: "shop/spy/80", PerMillion: Million}, {Cluster: "shop/next/80", PerMillion: 333_333}}},
 		},
 		"redirect": {
 			Name: "shop/cart/0/0", Path: PathMatch{Value: "/cart"},
@@ -73,7 +73,7 @@ func goldens() map[string]Route {
 		},
 		"backends-apart": {
 			Name: "shop/cart/0/0", Path: PathMatch{Value: "/cart"}, Timeout: time.Second,
-			Filters: Filters{Request: change, Mirrors: []Mirror{{"shop/spy/80", Million}}},
+			Filters: Filters{Request: change, Mirrors: []Mirror{{Cluster: "shop/spy/80", PerMillion: Million}}},
 			Backends: []Backend{
 				{Cluster: "shop/cart/80", Weight: 2},
 				{Cluster: "shop/off/80", Weight: 0},
@@ -254,8 +254,8 @@ func TestMirrorFractionIsScaledToShare(t *testing.T) {
 		return Backend{Cluster: cluster, Weight: weight, Filters: Filters{Mirrors: mirrors}}
 	}
 	r := Route{
-		Name: "r", Filters: Filters{Mirrors: []Mirror{{"a/spy/80", 100_000}}},
-		Backends: []Backend{with("a/b/80", 2), with("", 1), with("a/c/80", 1, Mirror{"a/x/80", 500_000}, Mirror{"a/y/80", Million}, Mirror{"a/z/80", 1})},
+		Name: "r", Filters: Filters{Mirrors: []Mirror{{Cluster: "a/spy/80", PerMillion: 100_000}}},
+		Backends: []Backend{with("a/b/80", 2), with("", 1), with("a/c/80", 1, Mirror{Cluster: "a/x/80", PerMillion: 500_000}, Mirror{Cluster: "a/y/80", PerMillion: Million}, Mirror{Cluster: "a/z/80", PerMillion: 1})},
 	}
 	list, err := r.Encode(Host{Name: "*"})
 	if err != nil {
@@ -318,10 +318,10 @@ func TestValidateRejectsInvalidRoutes(t *testing.T) {
 			Name: "r", Path: PathMatch{Kind: PathExact, Value: "/a"}, Filters: Filters{Rewrite: Rewrite{Path: PathChange{Kind: ReplacePrefix}}},
 		}, "rewrite: a prefix "},
 		"a redirect with a backend":      {Route{Name: "r", Filters: Filters{Redirect: &Redirect{Status: 301}}, Backends: to("a/b/80")}, "redirect: cannot be combined with back"},
-		"a mirrored redirect":            {with(Filters{Redirect: &Redirect{Status: 301}, Mirrors: []Mirror{{"a/b/80", 1}}}), "redirect: cannot be combined with a rewrite "},
-		"a mirror fraction of 0":         {with(Filters{Mirrors: []Mirror{{"a/b/80", 0}}}), `mirror "a/b/80": 0 per million`},
-		"a mirror fraction above 1":      {with(Filters{Mirrors: []Mirror{{"a/b/80", Million + 1}}}), `mirror "a/b/80": 1000001 per million`},
-		"a mirror with a reserved name":  {with(Filters{Mirrors: []Mirror{{"aether-xds", 1}}}), `mirror "aether-xds": `},
+		"a mirrored redirect":            {with(Filters{Redirect: &Redirect{Status: 301}, Mirrors: []Mirror{{Cluster: "a/b/80", PerMillion: 1}}}), "redirect: cannot be combined with a rewrite "},
+		"a mirror fraction of 0":         {with(Filters{Mirrors: []Mirror{{Cluster: "a/b/80", PerMillion: 0}}}), `mirror "a/b/80": 0 per million`},
+		"a mirror fraction above 1":      {with(Filters{Mirrors: []Mirror{{Cluster: "a/b/80", PerMillion: Million + 1}}}), `mirror "a/b/80": 1000001 per million`},
+		"a mirror with a reserved name":  {with(Filters{Mirrors: []Mirror{{Cluster: "aether-xds", PerMillion: 1}}}), `mirror "aether-xds": `},
 		"an origin without a scheme":     {cors(CORS{Origins: []string{"a.example"}}), `CORS: origin "a.example": `},
 		"an origin with a path":          {cors(CORS{Origins: []string{"http://a.example/x"}}), `CORS: origin `},
 		"an origin with a star inside":   {cors(CORS{Origins: []string{"http://a.*.example"}}), `CORS: origin `},

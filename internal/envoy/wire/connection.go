@@ -2,6 +2,7 @@ package wire
 
 import (
 	"math"
+	"time"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -19,8 +20,12 @@ type Keepalive struct {
 // overrides the probe count, so it must equal the total keepalive time. It also closes a connection
 // whose receiver stops reading for that long.
 func (k Keepalive) UserTimeout() *corev3.SocketOption {
-	seconds := int64(k.IdleSeconds) + int64(k.IntervalSeconds)*int64(k.Probes)
-	return socketOption(ipprotoTCP, tcpUserTimeout, min(seconds*1000, math.MaxInt32))
+	return socketOption(ipprotoTCP, tcpUserTimeout, min(k.Total().Milliseconds(), math.MaxInt32))
+}
+
+// Total returns the time after which the probes give up on a silent peer.
+func (k Keepalive) Total() time.Duration {
+	return (time.Duration(k.IdleSeconds) + time.Duration(k.IntervalSeconds)*time.Duration(k.Probes)) * time.Second
 }
 
 // Encode returns nil if keepalive is disabled.

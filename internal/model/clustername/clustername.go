@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Name is [tcp/]<namespace>/<service>/<port>[/tcp|/tls|/udp][/h2][/unverified][/lookup][/retry][@<gateway>][~<policies>].
+// Name is [tcp/]<namespace>/<service>/<port>[/tcp|/tls|/udp][/h2][/unverified][/lookup][/retry][@<gateway>][~<policies>][+<options>].
 type Name struct {
 	// MeshTCP marks the name under which a TCP cluster of the mesh reports statistics. The cluster itself is named
 	// after an address.
@@ -23,6 +23,7 @@ type Name struct {
 	Retry      bool   // for routes with their own retry backoff
 	Gateway    string // namespace/name, or empty if Gateways share the cluster
 	Policies   string // namespace/name of each policy with cluster settings, joined by PolicySeparator
+	Suffix     Suffix
 }
 
 // Transport is the part of a name that tells what a Gateway sends to the cluster.
@@ -52,7 +53,7 @@ const (
 func (n Name) String() string {
 	return when(n.MeshTCP, meshTCP) + n.Namespace + "/" + n.Service + "/" + strconv.FormatUint(uint64(n.Port), 10) + string(n.Transport) +
 		when(n.HTTP2, http2) + when(n.Unverified, unverified) + when(n.Lookup, lookup) + when(n.Retry, retry) +
-		when(n.Gateway != "", gatewaySeparator) + n.Gateway + when(n.Policies != "", PolicySeparator) + n.Policies
+		when(n.Gateway != "", gatewaySeparator) + n.Gateway + when(n.Policies != "", PolicySeparator) + n.Policies + string(n.Suffix)
 }
 
 func when(set bool, part string) string {
@@ -64,8 +65,9 @@ func when(set bool, part string) string {
 
 // Parse is the inverse of [Name.String]. It returns the zero Name and false for the name of any other cluster.
 func Parse(text string) (Name, bool) {
-	var n Name
-	text, n.Policies, _ = strings.Cut(text, PolicySeparator)
+	plain := WithoutOptions(text)
+	n := Name{Suffix: Suffix(text[len(plain):])}
+	text, n.Policies, _ = strings.Cut(plain, PolicySeparator)
 	text, n.Gateway, _ = strings.Cut(text, gatewaySeparator)
 	text, n.Retry = strings.CutSuffix(text, retry)
 	text, n.Lookup = strings.CutSuffix(text, lookup)

@@ -5,6 +5,7 @@ package backend
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -39,10 +40,14 @@ type Port struct {
 	External envoy.External  // set for a Service of type ExternalName
 	// Unverified means TLS that accepts any certificate. Policy is then zero.
 	Unverified bool
+	// FromSecret means TLS with the Secret that the route names. Policy is then zero.
+	FromSecret bool
+	// TargetPort is the targetPort of an ExternalName Service, if that is a number other than the port.
+	TargetPort uint32
 }
 
 // Encrypted reports whether proxies use the backend's own TLS.
-func (p Port) Encrypted() bool { return p.Unverified || p.Policy != key.Name{} }
+func (p Port) Encrypted() bool { return p.Unverified || p.FromSecret || p.Policy != key.Name{} }
 
 // ReadPort looks up a port in s, which is nil if the Service does not exist. It leaves Policy unset.
 func ReadPort(k key.Service, s *corev1.Service) Port {
@@ -72,7 +77,11 @@ func ReadPort(k key.Service, s *corev1.Service) Port {
 		if !known {
 			return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonUnsupportedProtocol, "Service %s port %d: appProtocol %s is not supported; use http, https or kubernetes.io/h2c", k.Service, k.Port, *p.AppProtocol)}
 		}
-		return Port{Name: p.Name, UDP: udp, Family: PrimaryFamily(s), Selector: len(s.Spec.Selector) > 0, Protocol: app.protocol, Secure: app.secure, External: external}
+		port := Port{Name: p.Name, UDP: udp, Family: PrimaryFamily(s), Selector: len(s.Spec.Selector) > 0, Protocol: app.protocol, Secure: app.secure, External: external}
+		if !external.IsZero() && p.TargetPort.IntVal != p.Port {
+			port.TargetPort = uint32(p.TargetPort.IntVal)
+		}
+		return port
 	}
 	return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no %s port %d", k.Service, transport(udp), k.Port)}
 }
@@ -105,6 +114,9 @@ func (p Port) WithPolicy(k key.Service, policy key.Name, invalid condition.Probl
 	switch {
 	case !p.Invalid.IsZero():
 		return p
+	case policy == key.Name{} && k.Suffix.Options().TLS.Secret != "":
+		p.FromSecret = true
+		p.Unverified = k.Suffix.Options().TLS.VerifiedName == ""
 	case policy == key.Name{} && k.Unverified:
 		p.Unverified = true
 	case policy == key.Name{} && p.Secure:
@@ -127,6 +139,8 @@ type Use struct {
 	Fetch bool
 	// Rule is the index of the rule that forwards requests.
 	Rule int
+	// Pause is the time for which the rule's own timeouts let the backend stop reading, or 0 if it has none.
+	Pause time.Duration
 }
 
 // Ref is a reference from a route to a backend.

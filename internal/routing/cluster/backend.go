@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/store"
 )
 
@@ -43,7 +44,14 @@ func (t *Clusters) computeBackend(c *incremental.Node, k key.Service) backend.Po
 	if by != (key.Name{}) {
 		invalid = t.policies.Get(c, by).Invalid
 	}
-	return port.WithPolicy(k, by, invalid)
+	port = port.WithPolicy(k, by, invalid)
+	if !port.FromSecret {
+		return port
+	}
+	if _, err := t.readSecret(c, k); err != nil {
+		return backend.Port{Invalid: condition.Problemf(report.ReasonUnsupportedSetting, "TLS to Service %s: %v", k.Service, err)}
+	}
+	return port
 }
 
 // CheckURL returns a problem if requests for a URL must not be sent to a valid Service port. The cluster

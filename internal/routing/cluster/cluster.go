@@ -94,12 +94,12 @@ func (t *Clusters) HasEndpoints(c *incremental.Node, k key.Service) bool {
 // Resources returns the resources that a proxy needs to use a cluster. Elements may be nil.
 func (t *Clusters) Resources(c *incremental.Node, k key.Service) []*resource.Resource {
 	of := t.cluster.Get(c, k)
-	list := []*resource.Resource{of.Cluster, of.Endpoints}
+	list := []*resource.Resource{of.Cluster, of.Endpoints, of.Trust}
 	if of.Policy != (key.Name{}) {
 		list = append(list, t.policies.Get(c, of.Policy).Trust)
 	}
 	if of.Certificate != (key.Name{}) {
-		list = append(list, t.credentials.Secret(c, of.Certificate).Resource)
+		list = append(list, t.credentials.SecretOfAnyType(c, of.Certificate).Resource)
 	}
 	return list
 }
@@ -108,9 +108,11 @@ func (t *Clusters) Resources(c *incremental.Node, k key.Service) []*resource.Res
 // the endpoints of every cluster it receives. Only the cluster of an ExternalName Service has no Endpoints.
 type Cluster struct {
 	Cluster, Endpoints *resource.Resource
-	Policy             key.Name          // the policy that supplies the CA bundle, if any
-	Certificate        key.Name          // the client certificate Secret, if any
-	Refused            condition.Problem // why the endpoints refuse the connections of this cluster, if they do
+	Policy             key.Name           // the policy that supplies the CA bundle, if any
+	Certificate        key.Name           // the client certificate Secret, if any
+	Refused            condition.Problem  // why the endpoints refuse the connections of this cluster, if they do
+	Trust              *resource.Resource // the CA bundle, if a Secret of the route supplies it
+	NoClusterIP        string             // why the cluster has endpoints although its route asks for the cluster IP
 
 	backend.Missing
 
@@ -155,12 +157,27 @@ func (t *Clusters) computeCluster(c *incremental.Node, k key.Service) Cluster {
 	if k.Policy != (object.Key{}) {
 		m.Tuning, m.Origin = t.tune(c, k, port), append(m.Origin, k.Policies()...)
 	}
+	options := k.Suffix.Options()
+	m.Pool.LongPauses = options.LongPauses
+	m.Pool.ConnectTimeout = cmp.Or(options.ConnectTimeout, m.Pool.ConnectTimeout)
 	var err error
+	if port.FromSecret {
+		err = t.useSecret(c, k, &m, &out)
+	}
+	if err != nil {
+		return Cluster{}
+	}
 	if m.External = port.External; !m.External.IsZero() {
+		if options.TargetPort {
+			m.External.Port = cmp.Or(port.TargetPort, k.Port)
+		}
 		m.External.OnDemand = k.Lookup
 	} else {
 		ends, missing := t.endpoints(c, k, port, t.identify(c, k.Service.Namespace, port, out.Certificate != key.Name{}))
 		out.Missing = missing
+		if options.ClusterIP {
+			ends.Addresses, out.NoClusterIP = t.clusterIP(c, k, ends.Addresses, missing)
+		}
 		out.Refused = t.bypassMesh(c, k, port, ends.Addresses)
 		m.Peers = ends.MeshPeers()
 		if out.Endpoints, err = ends.Resource(); err != nil {

@@ -17,6 +17,9 @@ func (t *Clusters) Footprint(c *incremental.Node, k key.Service) int64 {
 	if !port.External.IsZero() {
 		size += footprint.External
 	}
+	if port.FromSecret {
+		return size + t.secretFootprint(c, k)
+	}
 	if port.Unverified {
 		size += footprint.TLS
 	}

@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"fmt"
 	"net/netip"
 	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -28,4 +30,21 @@ func (t *Clusters) CheckHost(c *incremental.Node, gw key.Name, host string) cond
 			"proxies may not connect to %s; set backendRef to a Service, or set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s", host, gw)
 	}
 	return condition.Problem{}
+}
+
+// maxMirrored limits the copies in progress, so that a slow host loses copies instead of using the proxy's memory.
+const maxMirrored = 1024
+
+// MirrorHost returns the cluster for copies of requests to a host that has passed [Clusters.CheckHost]. The
+// authority of each copy must be that host. With secure, the cluster uses TLS without verification.
+func (t *Clusters) MirrorHost(host string, port uint32, secure bool) (*resource.Resource, error) {
+	scheme := "http"
+	if secure {
+		scheme = "https"
+	}
+	return envoy.Cluster{
+		Name: fmt.Sprintf("mirror/%s/%s:%d", scheme, host, port), Pool: t.defaults.HTTP1, Unverified: secure,
+		External: envoy.External{Host: host, Port: port, OnDemand: true},
+		Tuning:   envoy.Tuning{Breaker: envoy.CircuitBreaker{PendingRequests: maxMirrored, Requests: maxMirrored}},
+	}.Resource()
 }

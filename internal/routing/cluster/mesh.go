@@ -102,6 +102,9 @@ func (t *Clusters) bypassMesh(c *incremental.Node, k key.Service, port backend.P
 	if port.Unverified {
 		cause = "the backendTLS of a TrafficPolicy"
 	}
+	if port.FromSecret {
+		cause = "the TLS that an Ingress asks for"
+	}
 	var problem condition.Problem
 	for i := range addresses {
 		a := &addresses[i]

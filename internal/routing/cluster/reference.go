@@ -38,5 +38,8 @@ func plural(kind object.Kind) string {
 	if stem, is := strings.CutSuffix(string(kind), "y"); is {
 		return stem + "ies"
 	}
+	if kind == object.Ingress {
+		return "Ingresses"
+	}
 	return string(kind) + "s"
 }

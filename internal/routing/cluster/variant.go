@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"cmp"
+	"time"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
@@ -23,7 +25,7 @@ func (t *Clusters) ResponseHeadersKiB(c *incremental.Node, gw key.Name) uint32 {
 // Select returns the cluster through which a Gateway reaches a Service port. The Gateway gets its
 // own cluster only if the shared one would connect differently.
 func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, use backend.Use) (key.Service, condition.Problem) {
-	port := t.backend.Get(c, k)
+	port := t.backend.Get(c, k.Base())
 	if why := cmp.Or(port.Invalid, port.CheckExternal(k, gw, t.settings.Get(c, gw).ExternalNames, use)); !why.IsZero() {
 		return k, why
 	}
@@ -44,13 +46,33 @@ func (t *Clusters) Select(c *incremental.Node, k key.Service, gw key.Name, use b
 			return k, condition.Problemf(id.Problem.Reason, "Gateway %s: %s", gw, id.Problem.Message)
 		}
 	}
-	return k, condition.Problem{}
+	return t.AllowPause(c, k, gw, use.Pause), condition.Problem{}
+}
+
+// ordinaryPause is the default idle timeout of an Ingress. Routes with that timeout obey even a shorter keepalive time.
+const ordinaryPause = time.Minute
+
+// AllowPause returns a cluster whose backends may stop reading for the given time. HTTP/2 keeps its limit: flow
+// control can pause a single stream, and a connection to a lost node would keep taking requests.
+func (t *Clusters) AllowPause(c *incremental.Node, k key.Service, gw key.Name, pause time.Duration) key.Service {
+	if pause <= ordinaryPause && k.Suffix == "" || protocol(k, t.backend.Get(c, k.Base())) != envoy.HTTP1 {
+		return k
+	}
+	keepalive := t.settings.Get(c, gw).HTTP1.Keepalive
+	options := k.Suffix.Options()
+	limited := k.Policy != object.Key{} && t.tuning(c, k.Policies()).Breaker != envoy.CircuitBreaker{} // a second cluster would double the limits
+	options.LongPauses = !limited && keepalive.IdleSeconds != 0 && pause > max(ordinaryPause, keepalive.Total())
+	k.Suffix = options.Suffix()
+	return k
 }
 
 // protocol returns the protocol of a cluster.
 func protocol(k key.Service, port backend.Port) envoy.Protocol {
 	if k.HTTP2 {
 		return envoy.HTTP2
+	}
+	if k.Suffix.Options().HTTP1 {
+		return envoy.HTTP1
 	}
 	return port.Protocol
 }

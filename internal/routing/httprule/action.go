@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/routename"
 	"aether.io/aether/internal/routing/key"
 )
@@ -111,7 +112,7 @@ func (s Set) SeparateSessions(applied []Match) {
 func (m *Match) backendSet() string {
 	clusters := make([]string, len(m.Backends))
 	for i := range m.Backends {
-		clusters[i] = m.Backends[i].Cluster
+		clusters[i] = clustername.WithoutOptions(m.Backends[i].Cluster)
 	}
 	slices.Sort(clusters)
 	return strings.Join(clusters, " ")

@@ -36,6 +36,15 @@ func NewDefaults(timeouts *gatewayv1.HTTPRouteTimeouts, retry *gatewayv1.HTTPRou
 	return Defaults{ifSet(timeouts), compiled}, condition.Problem{}
 }
 
+// WithCodesOnlyIfIdempotent limits the statuses of the default retry to idempotent methods.
+func (d Defaults) WithCodesOnlyIfIdempotent() Defaults {
+	if d.retry != nil {
+		d.retry = new(*d.retry)
+		d.retry.CodesOnlyIfIdempotent = true
+	}
+	return d
+}
+
 // ifSet returns nil if t has no timeout.
 func ifSet(t *gatewayv1.HTTPRouteTimeouts) *gatewayv1.HTTPRouteTimeouts {
 	if t == nil || t.Request == nil && t.BackendRequest == nil {

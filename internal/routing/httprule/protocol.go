@@ -26,7 +26,7 @@ func (p Protocol) Upstream() envoy.Protocol {
 func (p Protocol) mirrorUse() backend.Use { return backend.Use{Protocol: p.Upstream()} }
 
 func (p Protocol) backendUse(r *Rule, index int) backend.Use {
-	return backend.Use{Protocol: p.Upstream(), RouteRetry: hasBackoff(r.Retry), Forward: true, Rule: index}
+	return backend.Use{Protocol: p.Upstream(), RouteRetry: hasBackoff(r.Retry), Forward: true, Rule: index, Pause: allowedPause(r.Timeouts)}
 }
 
 // InvalidStatus names the status that a client receives from an invalid rule or backend.

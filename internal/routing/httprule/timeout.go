@@ -42,6 +42,13 @@ func setTimeouts(r *envoy.Route, t *gatewayv1.HTTPRouteTimeouts) condition.Probl
 	return condition.Problem{}
 }
 
+// allowedPause returns the time for which a rule's timeouts let a backend stop reading, or 0 if it has none.
+func allowedPause(t *gatewayv1.HTTPRouteTimeouts) time.Duration {
+	var sample envoy.Route
+	setTimeouts(&sample, t) // compileTarget reports the problem
+	return cmp.Or(sample.Timeout, sample.IdleTimeout)
+}
+
 // parseDuration returns 0 if s is nil. If s is invalid, the problem refers to it by the name in what.
 func parseDuration(s *gatewayv1.Duration, what string) (time.Duration, condition.Problem) {
 	if s == nil {

@@ -128,6 +128,8 @@ type Service struct {
 	Policy object.Key
 	// Merged has ~<namespace>/<name> for each policy that supplies the settings which Policy lacks.
 	Merged string
+	// Suffix holds the connection settings that the route itself selects.
+	Suffix clustername.Suffix
 
 	Traffic Traffic
 }
@@ -153,7 +155,7 @@ func (s Service) Cluster() string {
 	}
 	name := clustername.Name{
 		Namespace: s.Service.Namespace, Service: s.Service.Name, Port: s.Port, Transport: transports[s.Traffic],
-		HTTP2: s.HTTP2, Unverified: s.Unverified, Lookup: s.Lookup, Retry: s.RouteRetry,
+		HTTP2: s.HTTP2, Unverified: s.Unverified, Lookup: s.Lookup, Retry: s.RouteRetry, Suffix: s.Suffix,
 	}
 	if s.Gateway != (Name{}) {
 		name.Gateway = s.Gateway.String()
@@ -185,7 +187,8 @@ func (s Service) Policies() []object.Key {
 
 // Base returns the Service port and its traffic, without the options that cannot affect its validity.
 func (s Service) Base() Service {
-	return Service{Service: s.Service, Port: s.Port, Traffic: s.Traffic, Unverified: s.Unverified}
+	kept := clustername.Options{TLS: s.Suffix.Options().TLS}
+	return Service{Service: s.Service, Port: s.Port, Traffic: s.Traffic, Unverified: s.Unverified, Suffix: kept.Suffix()}
 }
 
 // Compare orders by the cluster's name.

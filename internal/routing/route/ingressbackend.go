@@ -8,6 +8,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
@@ -29,13 +30,10 @@ func (x *ingressCompiler) env() expansion.Env {
 			return exists
 		},
 		Serves: func(b expansion.Backend) bool {
-			s, problem := x.cluster(b, true, backend.Use{Forward: true})
+			s, problem := x.cluster(b, true, clustername.Options{}, backend.Use{Forward: true})
 			return problem.IsZero() && clusters.HasEndpoints(x.node, s)
 		},
-		HasTLSPolicy: func(b expansion.Backend) bool {
-			port, _ := x.port(b)
-			return !clusters.Unverified(x.node, key.Service{Service: b.Service, Port: uint32(port)}).Unverified
-		},
+		HasTLSPolicy: x.hasTLSPolicy,
 		CAProblem: func(n key.Name) string {
 			k := n.Object(object.Secret)
 			if s, exists := store.Get[*corev1.Secret](x.config.Entries, x.node, k); exists && len(s.Data[crlKey]) > 0 {
@@ -78,12 +76,15 @@ func selectsPort(b expansion.Backend, p corev1.ServicePort) bool {
 }
 
 // cluster returns the cluster of a backend. It is zero if the port is unknown.
-func (x *ingressCompiler) cluster(b expansion.Backend, unverified bool, use backend.Use) (key.Service, condition.Problem) {
+func (x *ingressCompiler) cluster(b expansion.Backend, unverified bool, options clustername.Options, use backend.Use) (key.Service, condition.Problem) {
 	port, problem := x.port(b)
 	if !problem.IsZero() {
 		return key.Service{}, problem
 	}
 	s := key.Service{Service: b.Service, Port: uint32(port)}
+	options.ClusterIP = b.ClusterIP
+	options.TargetPort = b.OrTarget && x.config.Clusters.Port(x.node, s).TargetPort != 0
+	s.Suffix = options.Suffix()
 	if unverified {
 		s = x.config.Clusters.Unverified(x.node, s)
 	}
@@ -101,18 +102,14 @@ func (x *ingressCompiler) streamCluster(b expansion.Backend) (key.Service, condi
 // backends resolves the backends of a rule, and adds them to its set and to the binding. An invalid backend keeps
 // its share of the requests.
 func (x *ingressCompiler) backends(rule *expansion.Rule, set *httprule.Set, to *binding) (list []envoy.WeightedBackend) {
-	use := backend.Use{Forward: true}
-	if rule.HTTP2 {
-		use.Protocol = envoy.HTTP2
-	}
 	for _, b := range rule.Backends {
 		field := cmp.Or(b.Field, expansion.FieldOf(rule.Name))
-		s, problem := x.cluster(b, rule.Traffic != nil && rule.Traffic.BackendTLS != nil, use)
+		s, problem := x.ruleCluster(rule, b)
 		if s != (key.Service{}) && !slices.Contains(to.Compiled.Referenced, s.Base()) {
 			to.Compiled.Referenced = append(to.Compiled.Referenced, s.Base())
 		}
 		if !problem.IsZero() {
-			x.add(string(gatewayv1.RouteConditionResolvedRefs), problem.At("%s", field))
+			x.reportBackend(rule, field, problem)
 			list = append(list, envoy.WeightedBackend{Weight: b.Weight})
 			continue
 		}

@@ -75,7 +75,7 @@ func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
 		if h.Name != hostname.Any {
 			hostnames = []string{h.Name}
 		}
-		for _, rule := range x.rules(site, h, false) {
+		for _, rule := range x.splitByProtocol(x.rules(site, h, false)) {
 			m := x.match(&rule, len(list), &out.Set, b)
 			if rule.Name != expansion.DefaultRule && rule.Name != expansion.AliasRule {
 				m.Hostnames = hostnames
@@ -84,7 +84,9 @@ func (x *ingressCompiler) compile(site IngressSite, b *binding) listenerRules {
 		}
 		final = final || h.Final
 	}
+	mirrorHosts := x.addMirrors(list, &out.Set, b)
 	x.applyPolicies(site, list, &out)
+	out.Resources = append(out.Resources, mirrorHosts...)
 	for i := range out.Matches {
 		m := &out.Matches[i]
 		m.Unavailable = m.Direct == nil && m.Redirect == nil && (len(m.Backends) == 0 || slices.ContainsFunc(m.Backends, func(b envoy.WeightedBackend) bool { return b.Cluster == "" }))

@@ -134,6 +134,7 @@ func (r *Routes) Expand(c *incremental.Node, n key.Name) (Expansion, bool) {
 		for _, h := range site.Of {
 			list := x.rules(site, h, true)
 			for i := range list {
+				list[i].Upstream = x.effectiveUpstream(&list[i])
 				list[i].Backends = slices.Clone(list[i].Backends)
 				for j := range list[i].Backends {
 					list[i].Backends[j].Port, _ = x.port(list[i].Backends[j])

@@ -45,6 +45,7 @@ func (r *Routes) IngressStatus(c *incremental.Node, k object.Key, state IngressS
 			s.Causes = append(s.Causes, slices.DeleteFunc(slices.Clone(causes), func(cause report.Cause) bool { return slices.Contains(s.Causes, cause) })...)
 		}
 		for i, service := range b.Compiled.Weighted {
+			s.Causes = append(s.Causes, r.clusterIPCauses(c, service, b.Ingress.Fields[i])...)
 			if p := r.noEndpoints(c, b, service); !p.IsZero() {
 				s.Causes = append(s.Causes, report.Cause{Path: b.Ingress.Fields[i], Type: string(ConditionEndpoints), Problem: p.At("%s", b.Ingress.Fields[i])})
 			}

@@ -1,6 +1,7 @@
 package routepolicy
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -232,6 +233,7 @@ func (a *application) selectClusters(m *httprule.Match, tuners []object.Key, unv
 			if s.RouteRetry = m.Retry != nil && m.Retry.Backoff > 0; len(tuners) > 0 {
 				s = s.WithPolicies(tuners)
 			}
+			s = a.graph.AllowPause(a.node, s, a.at.Gateway, cmp.Or(m.IdleTimeout, m.Timeout))
 			m.Backends[i].Cluster, a.clusters[s.Cluster()] = s.Cluster(), s
 		}
 	}

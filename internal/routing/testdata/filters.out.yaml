@@ -53,7 +53,7 @@ statuses:
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/a port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=a; Service shop/b port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=b"
   HTTPRoute/shop/good:
     live:
-      - "parent 0 in SharedPool: Cluster shop/a/80; Cluster shop/b/80; Cluster shop/spy/80; ClusterLoadAssignment shop/a/80; ClusterLoadAssignment shop/b/80; ClusterLoadAssignment shop/spy/80; ScopedRouteConfiguration infra/web/80|*"
+      - "parent 0 in SharedPool: Cluster shop/a/80; Cluster shop/a/80+pauses; Cluster shop/b/80; Cluster shop/spy/80; ClusterLoadAssignment shop/a/80; ClusterLoadAssignment shop/a/80+pauses; ClusterLoadAssignment shop/b/80; ClusterLoadAssignment shop/spy/80; ScopedRouteConfiguration infra/web/80|*"
     parents:
       "0 to web/http":
         - "Accepted=True"
@@ -86,10 +86,12 @@ worlds:
   SharedPool:
     Cluster:
       shop/a/80: "from Service/shop/a"
+      shop/a/80+pauses: "from Service/shop/a"
       shop/b/80: "from Service/shop/b"
       shop/spy/80: "from Service/shop/spy"
     ClusterLoadAssignment:
       shop/a/80: []
+      shop/a/80+pauses: []
       shop/b/80: []
       shop/spy/80: []
     Listener:
@@ -143,10 +145,10 @@ worlds:
           - "shop/good/cors/0/preflight-refused: prefix /cors, :method=OPTIONS, access-control-request-method=PUT, origin=, origin!=(?i)https://[a-z0-9._-]+\\.example\\.com(:443)? -> 403 [vary=Origin]"
           - "shop/good/cors/0/preflight: prefix /cors, :method=OPTIONS, access-control-request-method=PUT, origin= -> 200 [access-control-allow-origin=%REQ(ORIGIN)% access-control-allow-methods=PUT access-control-max-age=5 vary=Origin]"
           - "shop/good/cors/0: prefix /cors, :method=PUT -> shop/a/80 [vary=Origin -access-control-allow-credentials -access-control-allow-headers -access-control-allow-methods -access-control-allow-origin -access-control-expose-headers -access-control-max-age], CORS"
-          - "shop/good/6/0: prefix /10 -> shop/a/80, within 1h30m0s"
+          - "shop/good/6/0: prefix /10 -> shop/a/80+pauses, within 1h30m0s"
           - "shop/good/7/0: prefix /11 -> shop/a/80, within 500ms"
           - "shop/good/8/0: prefix /12 -> shop/a/80, within 2s"
-          - "shop/good/9/0: prefix /13 -> shop/a/80, within 399996h0m0s"
+          - "shop/good/9/0: prefix /13 -> shop/a/80+pauses, within 399996h0m0s"
         mirror-forbidden.example.com:
           - "shop/mirror-forbidden/0/0: prefix / -> shop/a/80"
         mirror-missing.example.com:

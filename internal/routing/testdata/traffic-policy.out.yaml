@@ -35,7 +35,7 @@ statuses:
       - "SupportedVersion=True"
   HTTPRoute/shop/cart:
     live:
-      - "parent 0 in SharedPool: Cluster shop/cart/80; Cluster shop/cart/80~shop/gateway; ClusterLoadAssignment shop/cart/80; ClusterLoadAssignment shop/cart/80~shop/gateway; ScopedRouteConfiguration shop/web/80|*"
+      - "parent 0 in SharedPool: Cluster shop/cart/80; Cluster shop/cart/80+pauses; Cluster shop/cart/80~shop/gateway; ClusterLoadAssignment shop/cart/80; ClusterLoadAssignment shop/cart/80+pauses; ClusterLoadAssignment shop/cart/80~shop/gateway; ScopedRouteConfiguration shop/web/80|*"
     parents:
       "0 to web":
         - "Accepted=True"
@@ -72,9 +72,11 @@ worlds:
   SharedPool:
     Cluster:
       shop/cart/80: "from Service/shop/cart"
+      shop/cart/80+pauses: "from Service/shop/cart"
       shop/cart/80~shop/gateway: "from Service/shop/cart, TrafficPolicy/shop/gateway"
     ClusterLoadAssignment:
       shop/cart/80: []
+      shop/cart/80+pauses: []
       shop/cart/80~shop/gateway: []
     Listener:
       shop/web/80:
@@ -87,7 +89,7 @@ worlds:
     ScopedRouteConfiguration:
       "shop/web/80|*":
         internal.example.com:
-          - "shop/cart/report/0: prefix /report -> shop/cart/80, TrafficPolicy shop/listener"
+          - "shop/cart/report/0: prefix /report -> shop/cart/80+pauses, TrafficPolicy shop/listener"
           - "shop/cart/broken/0: prefix /broken -> shop/cart/80, TrafficPolicy shop/listener"
           - "shop/cart/login/0: prefix /login -> shop/cart/80, TrafficPolicy shop/login"
         shop.example.com:

@@ -114,7 +114,7 @@ func TestBackends(t *testing.T) {
 		t.Errorf("the backend saw %s, want HTTP/2", got.seen.Protocol)
 	}
 	r.expectAll(t, values{"http://empty.test/": "503", "http://spare.test/": "b /", "http://verified.test/": "503", "http://hashed.test/": "a /"})
-	r.expectCause(t, "verified", "needs a BackendTLSPolicy")
+	r.expectCause(t, "verified", "Secret default/ca does not exist")
 	r.expect(t, request{url: "http://slow.test/", headers: values{"echo-delay": "30s"}}, "504")
 	if got := r.expect(t, request{url: "http://pages.test/x", headers: values{"echo-status": "500"}}, "500"); got.body != "page 500 default/pages /x" {
 		t.Errorf("error page %q", got.body)

@@ -263,7 +263,7 @@ type Retry struct {
 	// +kubebuilder:validation:Maximum=20
 	Attempts *int32 `json:"attempts,omitempty"`
 
-	// Response statuses to retry, for all methods. Failed connections are always retried. Resets and attempts that
+	// Response statuses to retry, by default for all methods. Failed connections are always retried. Resets and attempts that
 	// time out are retried for idempotent methods.
 	// +optional
 	// +listType=set
@@ -271,6 +271,10 @@ type Retry struct {
 	// +kubebuilder:validation:items:Minimum=400
 	// +kubebuilder:validation:items:Maximum=599
 	Codes []int32 `json:"codes,omitempty"`
+
+	// Limits codes to the methods GET, HEAD, OPTIONS, TRACE, PUT and DELETE. Default false.
+	// +optional
+	CodesOnlyIfIdempotent bool `json:"codesOnlyIfIdempotent,omitempty"`
 
 	// Average wait before a retry, such as 100ms. Default none.
 	// +optional

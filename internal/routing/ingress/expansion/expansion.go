@@ -109,9 +109,11 @@ type Backend struct {
 	Port     int32 // if it is 0 and PortName is empty, the Service's first port
 	PortName string
 	// OrTarget also selects a port by its targetPort. The first port that matches in either way applies.
-	OrTarget bool
-	Weight   uint32
-	Field    string // its field in the Ingress, or empty if another object names it
+	// The proxy then also connects to the targetPort of an ExternalName Service.
+	OrTarget  bool
+	ClusterIP bool // prefer the Service's cluster IP to its endpoints
+	Weight    uint32
+	Field     string // its field in the Ingress, or empty if another object names it
 }
 
 // BackendOf returns the Service of a backend field, or false for a resource backend.
@@ -147,6 +149,7 @@ type Rule struct {
 	Direct   *route.Direct
 	Backends []Backend
 	HTTP2    bool // the backends need HTTP/2
+	Upstream Upstream
 
 	Policies
 }

@@ -79,7 +79,7 @@ func (r *reader) ignoreOnCanary() {
 	for _, name := range key.Sorted(r.values, strings.Compare) {
 		restricts, _ := newReader(r.in.object, r.in.class).restricts(name)
 		switch {
-		case !isAnnotation(name), name == "affinity-canary-behavior", name == "service-upstream": // ingress-nginx reads these two on a canary
+		case !isAnnotation(name), name == "affinity-canary-behavior": // ingress-nginx reads it on a canary
 			r.checkAnnotation(name)
 		case restricts:
 			r.report(report.ReasonSettingIgnored, name, "a canary has the settings of its main Ingress, so the annotation is ignored")

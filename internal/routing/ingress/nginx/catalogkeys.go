@@ -6,8 +6,9 @@ func appliedKeys() []settingGroup {
 	return []settingGroup{
 		group(Converted, `custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash proxy-body-size
 			proxy-cookie-domain proxy-cookie-path proxy-next-upstream proxy-read-timeout proxy-redirect-from proxy-redirect-to
-			proxy-send-timeout ssl-redirect whitelist-source-range`,
+			proxy-next-upstream-tries proxy-send-timeout service-upstream ssl-redirect whitelist-source-range`,
 			"becomes an entry of defaultAnnotations").testedBy(test),
+		group(Partial, `retry-non-idempotent=false`, "an Ingress with its own proxy-next-upstream must list non_idempotent there").testedBy(test),
 		group(Converted, `hsts hsts-include-subdomains hsts-max-age hsts-preload`,
 			"becomes strictTransportSecurity").testedBy(test),
 		group(Converted, `add-headers block-referers block-user-agents compute-full-forwarded-for hide-headers location-snippet
@@ -64,7 +65,6 @@ func differingKeys() []settingGroup {
 		group(Differs, `no-tls-redirect-locations=/.well-known/acme-challenge`, "only ACME challenges skip the redirect to HTTPS"),
 		group(Differs, `proxy-ssl-location-only=true`, "the TLS settings for backends apply to the paths of their own Ingress"),
 		group(Differs, `relative-redirects=false`, "redirects have absolute URLs, unless an Ingress has the annotation"),
-		group(Differs, `retry-non-idempotent=false`, "set retry and retryNonIdempotent in a TrafficPolicy"),
 		group(Differs, `use-geoip2=false`, "there are no GeoIP variables"),
 		group(Differs, `access-log-params access-log-path disable-access-log disable-http-access-log disable-stream-access-log
 			enable-access-log-for-default-backend enable-auth-access-log enable-syslog=false http-access-log-path

@@ -65,7 +65,7 @@ type configReader struct {
 func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigMap, error)) *Settings {
 	r := &configReader{data: data, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
-	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.checkKeys} {
+	for _, step := range []func(){r.defaults, r.retryNonIdempotent, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.checkKeys} {
 		step()
 	}
 	if slices.ContainsFunc(r.Findings, func(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }) {
@@ -159,6 +159,7 @@ func (r *configReader) try(name string, annotations map[string]string) *Ingress 
 
 // annotationDefaults lists the keys that are the default of the annotation with the same name.
 var annotationDefaults = strings.Fields(`
+	proxy-next-upstream-tries service-upstream
 	allowlist-source-range custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash
 	proxy-cookie-domain proxy-cookie-path proxy-body-size proxy-next-upstream proxy-read-timeout proxy-send-timeout ssl-redirect upstream-hash-by whitelist-source-range`)
 

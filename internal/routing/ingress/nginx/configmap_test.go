@@ -172,6 +172,10 @@ func TestEachConvertedKeyHasAnEffect(t *testing.T) {
 		"brotli-types":                  {"text/css", `["text/css","text/html"]`, compressed},
 		"gzip-types":                    {"text/css", `["text/css","text/html"]`, compressed},
 
+		"proxy-next-upstream-tries": {"2", `"proxy-next-upstream-tries":"2"`, nil},
+		"retry-non-idempotent":      {"true", `"error timeout non_idempotent"`, nil},
+		"service-upstream":          {"true", `"service-upstream":"true"`, nil},
+
 		"global-auth-url":                   {"http://sso.auth.svc/", `"name":"sso","namespace":"auth"`, nil},
 		"global-auth-method":                {"POST", `"method":"POST"`, check},
 		"global-auth-response-headers":      {"X-User", `"identityHeaders":["x-user"]`, check},

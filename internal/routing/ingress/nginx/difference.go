@@ -46,13 +46,18 @@ func requestDifferences() []Difference {
 func backendDifferences() []Difference {
 	return []Difference{
 		{"Balancing", "round robin", "least request unless `load-balance` is `round_robin`, and failing endpoints are ejected", "backends.md#endpoint-ejection"},
-		{"Connect timeout and retries", "per Ingress, with three attempts", "per Gateway, with six attempts unless `proxy-next-upstream` is `off`", "backends.md#retries"},
+		{"Default connect timeout and retries", "5 s, and three attempts", "1.5 s, and six attempts", "backends.md#retries"},
+		{"Retries after the read timeout, or with a body above 1 MiB", "possible", "none, and the read timeout also covers connecting", "backends.md#retries"},
 		{"Read and send timeouts", "separate", "the longer one applies in both directions", ""},
-		{"A backend that stops reading an upload", "has the time of `proxy-send-timeout`", "503 after the TCP keepalive time", ""},
+		{"An HTTP/2 backend that stops reading its whole connection", "has the time of `proxy-send-timeout`", "503 after the TCP keepalive time", "backends.md#limits"},
 		{"A refused or reset connection to a backend", "502", "503", ""},
-		{"`appProtocol` of a Service port", "ignored", "selects the protocol, unless `backend-protocol` asks for gRPC", "backends.md#protocols"},
-		{"A WebSocket to a port with `appProtocol: kubernetes.io/h2c`", "uses HTTP/1.1", "502, unless the backend supports WebSockets over HTTP/2", ""},
-		{"`targetPort` of an ExternalName Service", "used", "ignored", ""},
+		{"`appProtocol` of a Service port", "ignored", "selects the protocol, except for upgrades, with `proxy-http-version`, or if `backend-protocol` asks for gRPC", "ingress-nginx.md#backends"},
+		{
+			"`proxy-ssl-secret`", "also applies to the host's other Ingresses, accepts a common name, and limits the chain's length",
+			"applies to its own Ingress, needs a DNS name in the certificate, and accepts longer chains", "ingress-nginx.md#backends",
+		},
+		{"Copies with a body for an external mirror", "always sent", "dropped while the proxy first resolves the host", "ingress-nginx.md#mirrors"},
+		{"Headers of a mirrored request", "those of the client", "those that the backend gets, and the `Host` of an external mirror has its port", "ingress-nginx.md#mirrors"},
 		{"Unknown hosts", "reach the controller's default backend", "an empty 404, unless an Ingress serves all hosts", ""},
 	}
 }

@@ -89,12 +89,16 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	}
 	r := expansion.Rule{Backends: []expansion.Backend{b}, HTTP2: in.upstream.http2, Policies: x.policies(in)}
 	r.Traffic = new(*in.traffic)
+	r.Upstream = in.upstream.connection
+	r.Upstream.Mirror = x.mirror(s)
 	if _, own := in.defaultBackend(); s.at.kind == fallsBack && !own { // the class's default backend speaks plain HTTP
 		r.HTTP2, r.Traffic = false, &trafficv1.TrafficPolicySpec{}
+		r.Upstream = expansion.Upstream{}
 	} else if in.upstream.likeClient && !x.site.Secure {
 		r.Traffic.BackendTLS = nil
-	} else if in.upstream.verified && !x.env.HasTLSPolicy(b) {
-		return r, &statement{field: in.field("proxy-ssl-secret")}, errors.New("Service " + b.Service.String() + " needs a BackendTLSPolicy in its place")
+		r.Upstream.TLS = nil
+	} else if r.Upstream.TLS != nil && b.Field != "" && x.env.HasTLSPolicy(b) && x.env.Serves(b) {
+		x.note(finding(report.ReasonBehaviorDiffers, r.Upstream.TLS.Field, 0, "the Secret is not used for Service %s, because its BackendTLSPolicy takes precedence", b.Service))
 	}
 	if spare, exists := x.errorBackend(in); exists && in.upstream.fallback != "" && !x.env.Serves(b) && x.env.Serves(spare) {
 		r.Backends[0] = spare

@@ -43,6 +43,7 @@ type Ingress struct {
 	cors         *cors
 	edits        edits
 	upstream     upstream
+	clusterIP    bool
 	traffic      *trafficv1.TrafficPolicySpec // without body, error pages and rewrites
 	maxBody      uint64
 	errorCodes   []int32
@@ -65,6 +66,7 @@ type hostSettings struct {
 func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Problem) *Ingress {
 	r := newReader(o, class)
 	in := r.in
+	in.clusterIP = r.serviceUpstream()
 	if in.canary = r.canary(); in.canary != nil {
 		r.ignoreOnCanary()
 		in.denied = in.denied || !blocked.IsZero()
@@ -144,7 +146,7 @@ func (r *reader) restricts(name string) (restricts, matters bool) {
 // Secrets returns the Secrets that the annotations of an Ingress may name, under any prefix.
 func Secrets(o *networkingv1.Ingress) (names []key.Name) {
 	for name, value := range o.Annotations {
-		if strings.HasSuffix(name, "/auth-secret") || strings.HasSuffix(name, "/auth-tls-secret") {
+		if strings.HasSuffix(name, "/auth-secret") || strings.HasSuffix(name, "/auth-tls-secret") || strings.HasSuffix(name, "/proxy-ssl-secret") {
 			if n, err := localSecret(o.Namespace, strings.TrimSpace(value)); err == nil {
 				names = append(names, n)
 			}

@@ -60,6 +60,7 @@ func (in *Ingress) defaultBackend() (expansion.Backend, bool) {
 func (in *Ingress) backend(from *networkingv1.IngressBackend, field string) (expansion.Backend, bool) {
 	b, isService := expansion.BackendOf(in.object.Namespace, from, field)
 	b.OrTarget = isService
+	b.ClusterIP = isService && in.clusterIP
 	return b, isService
 }
 

@@ -14,14 +14,15 @@ import (
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/report"
 )
 
 // upstream holds the settings for connections to backends.
 type upstream struct {
 	tls, http2 bool
-	likeClient bool   // only requests that arrive over TLS use it
-	verified   bool   // TLS must use a BackendTLSPolicy
+	likeClient bool // only requests that arrive over TLS use it
+	connection expansion.Upstream
 	host       string // replaces the Host header; it may have variables
 	fallback   string // the Service for error pages, and for backends without endpoints
 	headersKiB uint32 // the size of response headers that must fit
@@ -57,9 +58,10 @@ func (r *reader) readTraffic() {
 		idle = max(idle, defaultTimeout)
 	}
 	in.traffic = &trafficv1.TrafficPolicySpec{
-		Timeouts: idleTimeout(idle), RateLimits: r.rateLimits(), SessionCookie: r.affinity(), LoadBalancer: r.balancer(), Retry: r.retry(),
+		Timeouts: idleTimeout(idle), RateLimits: r.rateLimits(), SessionCookie: r.affinity(), LoadBalancer: r.balancer(),
 	}
-	if in.upstream.tls && !in.upstream.verified {
+	r.readRetry()
+	if in.upstream.tls && in.upstream.connection.TLS == nil {
 		in.traffic.BackendTLS = &trafficv1.BackendTLS{InsecureSkipVerify: true}
 		if name := r.text("proxy-ssl-name"); name != "" && r.flag("proxy-ssl-server-name", false) {
 			in.traffic.BackendTLS.ServerName = new(gatewayv1.PreciseHostname(strings.ToLower(name)))
@@ -87,7 +89,7 @@ func (r *reader) upstream() (u upstream) {
 		r.deny("backend-protocol", "%q is not HTTP, HTTPS, AUTO_HTTP, GRPC or GRPCS", protocol)
 	}
 	u.tls = u.tls || r.flag("ssl-passthrough", false)
-	u.verified = u.tls && r.text("proxy-ssl-secret") != ""
+	u.connection = r.connection(u)
 	u.fallback = r.text("default-backend")
 	switch u.host = r.text("upstream-vhost"); {
 	case u.host == "" || hostVariable.FindString(u.host) == u.host:
@@ -176,14 +178,4 @@ func (r *reader) balancer() *trafficv1.LoadBalancer {
 		r.differs("upstream-hash-by", "the client's address selects the endpoint, because the key must be one header, cookie or query parameter, $request_uri, $host or $remote_addr")
 	}
 	return hash(trafficv1.HashClientAddress, "")
-}
-
-func (r *reader) retry() *trafficv1.Retry {
-	switch conditions := r.text("proxy-next-upstream"); {
-	case conditions == "off":
-		return &trafficv1.Retry{Attempts: new(int32(0))}
-	case strings.Contains(conditions, "http_") || strings.Contains(conditions, "non_idempotent"):
-		r.differs("proxy-next-upstream", "only failed connections, and idempotent requests without a response, are retried; set retry in a TrafficPolicy for more")
-	}
-	return nil
 }

@@ -48,6 +48,9 @@ func compile(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) routepolicy
 	defaults, badDefault := httprule.NewDefaults(timeouts(spec.Timeouts), retry(spec.Retry))
 	tuned, badTuning := tuning(spec)
 	changes, badAction := action(spec, env)
+	if spec.Retry != nil && spec.Retry.CodesOnlyIfIdempotent {
+		defaults = defaults.WithCodesOnlyIfIdempotent()
+	}
 	if !badDefault.IsZero() {
 		badDefault.Reason = string(gatewayv1.PolicyReasonInvalid)
 	}
