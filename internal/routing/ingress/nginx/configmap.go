@@ -65,8 +65,10 @@ type configReader struct {
 func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigMap, error)) *Settings {
 	r := &configReader{data: data, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
-	r.permissions()
-	for _, step := range []func(){r.defaults, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers, r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.exemptions, r.checkKeys} {
+	for _, step := range []func(){
+		r.permissions, r.defaults, r.retryNonIdempotent, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers,
+		r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.exemptions, r.checkKeys,
+	} {
 		step()
 	}
 	if slices.ContainsFunc(r.Findings, func(p condition.Problem) bool { return p.Reason == report.ReasonUnsupportedSetting }) {
@@ -159,10 +161,11 @@ func (r *configReader) try(name string, annotations map[string]string) *Ingress 
 }
 
 // annotationDefaults lists the keys that are the default of the annotation with the same name.
-var annotationDefaults = strings.Fields(`disable-proxy-intercept-errors
-	allowlist-source-range custom-http-errors denylist-source-range force-ssl-redirect load-balance preserve-trailing-slash
-	proxy-request-buffering
-	proxy-cookie-domain proxy-cookie-path proxy-body-size proxy-next-upstream proxy-read-timeout proxy-send-timeout ssl-redirect upstream-hash-by whitelist-source-range`)
+var annotationDefaults = strings.Fields(`
+	allowlist-source-range custom-http-errors denylist-source-range disable-proxy-intercept-errors force-ssl-redirect
+	load-balance preserve-trailing-slash proxy-body-size proxy-cookie-domain proxy-cookie-path proxy-next-upstream
+	proxy-next-upstream-tries proxy-read-timeout proxy-request-buffering proxy-send-timeout service-upstream ssl-redirect
+	upstream-hash-by whitelist-source-range`)
 
 func (r *configReader) defaults() {
 	for _, name := range []string{"disable-access-log", "disable-http-access-log"} {

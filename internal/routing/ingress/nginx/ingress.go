@@ -44,6 +44,7 @@ type Ingress struct {
 	cors         *cors
 	edits        edits
 	upstream     upstream
+	clusterIP    bool
 	traffic      *trafficv1.TrafficPolicySpec // without body, error pages and rewrites
 	maxBody      uint64
 	streams      bool // request bodies are not buffered
@@ -72,6 +73,7 @@ type hostSettings struct {
 func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Problem) *Ingress {
 	r := newReader(o, class)
 	in := r.in
+	in.clusterIP = r.serviceUpstream()
 	in.canary = r.canary() // first, because it takes any denial for an invalid canary
 	r.dropForbidden()
 	if in.canary != nil {
@@ -154,7 +156,7 @@ func (r *reader) restricts(name string) (restricts, matters bool) {
 // Secrets returns the Secrets that the annotations of an Ingress may name, under any prefix.
 func Secrets(o *networkingv1.Ingress) (names []key.Name) {
 	for name, value := range o.Annotations {
-		if strings.HasSuffix(name, "/auth-secret") || strings.HasSuffix(name, "/auth-tls-secret") {
+		if strings.HasSuffix(name, "/auth-secret") || strings.HasSuffix(name, "/auth-tls-secret") || strings.HasSuffix(name, "/proxy-ssl-secret") {
 			if n, valid := parseReference(o.Namespace, strings.TrimSpace(value)); valid {
 				names = append(names, n)
 			}
