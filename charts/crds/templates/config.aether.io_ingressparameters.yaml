@@ -65,6 +65,15 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: set
+              allowCrossNamespaceResources:
+                description: Lets the annotations of every Ingress use the Secrets
+                  of all watched namespaces, without a ReferenceGrant.
+                type: boolean
+              allowSnippets:
+                description: |-
+                  Whether the snippet annotations of Ingresses apply. If false, an Ingress is served without its snippets, even
+                  those that restrict access. commonSnippet and defaultAnnotations still apply. Default true.
+                type: boolean
               allowedResponseHeaders:
                 description: |-
                   Names that the annotation custom-headers can set, in their exact letter case. An Ingress with another name
@@ -77,16 +86,6 @@ spec:
                 minItems: 1
                 type: array
                 x-kubernetes-list-type: set
-              allowCrossNamespaceResources:
-                description: |-
-                  Lets the annotations of every Ingress use the Secrets and ConfigMaps of all watched namespaces, without a
-                  ReferenceGrant.
-                type: boolean
-              allowSnippets:
-                description: |-
-                  Whether the snippet annotations of Ingresses apply. If false, an Ingress is served without its snippets, even
-                  those that restrict access. commonSnippet and defaultAnnotations still apply. Default true.
-                type: boolean
               annotationPrefix:
                 description: Prefix of the annotations, without the slash. Default
                   nginx.ingress.kubernetes.io.
@@ -159,30 +158,6 @@ spec:
                 required:
                 - name
                 type: object
-              noAuthPaths:
-                description: |-
-                  Prefixes of the Ingress paths that need no credentials. They are compared with the path in the Ingress, not with
-                  that of a request. Address lists and binding policies still apply. Default /.well-known/acme-challenge.
-                items:
-                  maxLength: 1024
-                  pattern: ^/
-                  type: string
-                maxItems: 64
-                minItems: 1
-                type: array
-                x-kubernetes-list-type: set
-              noTLSRedirectPaths:
-                description: |-
-                  Prefixes of the Ingress paths that are not redirected to HTTPS. They are compared like noAuthPaths.
-                  Default /.well-known/acme-challenge.
-                items:
-                  maxLength: 1024
-                  pattern: ^/
-                  type: string
-                maxItems: 64
-                minItems: 1
-                type: array
-                x-kubernetes-list-type: set
               maxAnnotationRisk:
                 description: An Ingress that has an annotation of a higher risk is
                   not served. Snippets are Critical. Default Critical.
@@ -239,6 +214,30 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-map-type: atomic
+              noAuthPaths:
+                description: |-
+                  Prefixes of the Ingress paths that need no credentials. They are compared with the path in the Ingress, not with
+                  that of a request. Address lists and binding policies still apply. Default /.well-known/acme-challenge.
+                items:
+                  maxLength: 1024
+                  pattern: ^/
+                  type: string
+                maxItems: 64
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: set
+              noTLSRedirectPaths:
+                description: |-
+                  Prefixes of the Ingress paths that are not redirected to HTTPS. They are compared like noAuthPaths.
+                  Default /.well-known/acme-challenge.
+                items:
+                  maxLength: 1024
+                  pattern: ^/
+                  type: string
+                maxItems: 64
+                minItems: 1
+                type: array
+                x-kubernetes-list-type: set
               publishAddresses:
                 description: IP addresses or DNS names that the status of each Ingress
                   gets in place of the Gateway's addresses.

@@ -66,7 +66,7 @@ end
 
 func (s Settings) restoreUpgrade(p *wire.Packer) wire.Message {
 	script := luaSet("listed", s.upgrades()) + luaSet("forbidden", forbiddenUpgrades()) + restoreScript
-	replaced := headerPredicate(p, "scope", ScopeHeader, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: standInUpgrade}})
+	replaced := p.HasHeader("scope", ScopeHeader, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: standInUpgrade}})
 	return onlyIf(p, replaced, FallbackFilter, &luav3.Lua{DefaultSourceCode: wire.Text(script), SharedVmId: "aether.upgrade"})
 }
 

@@ -4,7 +4,6 @@ import (
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	matchingv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/common/matching/v3"
 	actionv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/matcher/action/v3"
-	inputv3 "github.com/envoyproxy/go-control-plane/envoy/type/matcher/v3"
 
 	"aether.io/aether/internal/envoy/wire"
 )
@@ -14,7 +13,7 @@ type predicate = matchv3.Matcher_MatcherList_Predicate
 // onlyIf wraps a filter so that Envoy skips it for requests that do not meet the condition.
 func onlyIf(p *wire.Packer, condition *predicate, name string, filter wire.Message) *matchingv3.ExtensionWithMatcher {
 	skipOthers := &matchv3.Matcher_MatcherList{Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{
-		Predicate: &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: condition}},
+		Predicate: wire.Not(condition),
 		OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension("skip", &actionv3.SkipFilter{})}},
 	}}}
 	return &matchingv3.ExtensionWithMatcher{
@@ -25,17 +24,7 @@ func onlyIf(p *wire.Packer, condition *predicate, name string, filter wire.Messa
 
 // pseudoHeader matches requests by the value of a pseudo-header. name omits the colon.
 func pseudoHeader(p *wire.Packer, name string, value *matchv3.StringMatcher) *predicate {
-	return headerPredicate(p, name, ":"+name, value)
-}
-
-// headerPredicate matches requests by the value of a header. name is that of the matcher's input.
-func headerPredicate(p *wire.Packer, name, header string, value *matchv3.StringMatcher) *predicate {
-	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
-		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input:   p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: header}),
-			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: value},
-		},
-	}}
+	return p.HasHeader(name, ":"+name, value)
 }
 
 // methodIn matches requests that have one of the methods.

@@ -59,7 +59,7 @@ end
 // fallbackFilters returns both passes of fallbackScript. A change of a header clears the route cache.
 func fallbackFilters(p *wire.Packer) []*hcmv3.HttpFilter {
 	script := &luav3.Lua{DefaultSourceCode: wire.Text(fallbackScript), SharedVmId: FallbackFilter}
-	normalized := headerPredicate(p, "scope", ScopeHeader, &matchv3.StringMatcher{
+	normalized := p.HasHeader("scope", ScopeHeader, &matchv3.StringMatcher{
 		MatchPattern: &matchv3.StringMatcher_Suffix{Suffix: normalizedMark},
 	})
 	return []*hcmv3.HttpFilter{
