@@ -28,7 +28,7 @@ func clusterWithController(t *testing.T, forbidden ...string) string {
 		case strings.HasPrefix(r.URL.Path, "/apis/gateway."), strings.HasPrefix(r.URL.Path, "/apis/config.aether.io"):
 			http.NotFound(w, r)
 		case last == "settings":
-			fmt.Fprint(w, `{"metadata": {"name": "settings", "namespace": "edge"}, "data": {"proxy-body-size": "8m"}}`)
+			fmt.Fprint(w, `{"metadata": {"name": "settings", "namespace": "edge"}, "data": {"proxy-body-size": "8k"}}`)
 		default:
 			fmt.Fprintf(w, `{"items": [%s]}`, lists[last])
 		}
@@ -39,7 +39,7 @@ func clusterWithController(t *testing.T, forbidden ...string) string {
 
 func TestControllersOfAClusterAreRead(t *testing.T) {
 	for forbidden, want := range map[string][]string{
-		"":                       {"DaemonSet/edge/lan: controller different", "hostNetwork", "proxy-body-size: 8m", "type: ClusterIP"},
+		"":                       {"DaemonSet/edge/lan: controller different", "hostNetwork", "proxy-body-size: 8k", "type: ClusterIP"},
 		"deployments daemonsets": {"AET0007: Deployment", "Controller unknown", "the kind DaemonSet cannot be listed"},
 		"settings":               {"DaemonSet/edge/lan: controller unknown", "no class is printed"},
 	} {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"aether.io/aether/test/bench/price"
@@ -51,7 +52,11 @@ func prices(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	rows = append(rows, removals...)
+	buffering, err := bufferingRows(ctx, o, backend.Port)
+	if err != nil {
+		return err
+	}
+	rows = slices.Concat(rows, removals, buffering)
 	process := &priceRow{name: "statistics matcher, overload manager", host: exact.host, config: exact.config.WithDefaultBootstrap(), full: exact}
 	for _, group := range [][]*priceRow{rows, {process}} {
 		if err := countRows(ctx, o.envoy, group, func(port int) (string, error) { return price.Bootstrap(configs(group), port) }); err != nil {

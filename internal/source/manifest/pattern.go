@@ -65,6 +65,13 @@ func describePattern(pattern string) string {
 		{`^/[-A-Za-z0-9._~/]*(\?[!$-~]*)?$`, path + ", with an optional query"},
 		{`^/[!"$-~]*$`, "an ASCII path that starts with /, without spaces or #"},
 		{`^/[!-:<-~]*$`, "an ASCII path that starts with /, without spaces or semicolons"},
+		{`^[-_a-zA-Z0-9]+$`, "a header name of letters, digits, hyphens and underscores"},
+		{
+			`^(((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])\.){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])` +
+				`|([0-9a-f]{1,4}:){7}[0-9a-f]{1,4}|([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?::([0-9a-f]{1,4}(:[0-9a-f]{1,4}){0,6})?` +
+				`|([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z]([-a-z0-9]*[a-z0-9])?)$`,
+			"an IP address or a DNS name, in lower case",
+		},
 		{`^/`, "a path that starts with /"},
 		{`^[!-~]+$`, "ASCII text without spaces"},
 		{`^[!$-~]+$`, "ASCII text without spaces, double quotes or #"},

@@ -107,14 +107,6 @@ func (u upload) to(t *testing.T, port int) string {
 	return got.body
 }
 
-func dialRaw(t *testing.T, port int) net.Conn {
-	t.Helper()
-	c := must.Get(dialer(port)(t.Context(), "tcp", ""))(t)
-	t.Cleanup(func() { _ = c.Close() })
-	must.NoError(t, c.SetDeadline(time.Now().Add(waitTimeout)))
-	return c
-}
-
 // readFinal returns the first response other than 100.
 func readFinal(t *testing.T, c net.Conn) response {
 	t.Helper()

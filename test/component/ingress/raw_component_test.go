@@ -55,6 +55,7 @@ func serveRaw(c net.Conn) {
 func dialRaw(t *testing.T, port int) net.Conn {
 	t.Helper()
 	c := must.Get(dialer(port)(t.Context(), "tcp", ""))(t)
+	t.Cleanup(func() { _ = c.Close() })
 	must.NoError(t, c.SetDeadline(time.Now().Add(waitTimeout)))
 	return c
 }

@@ -30,6 +30,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -194,6 +195,7 @@ spec:
     - 503
   maxRequestBodyKiB: 2
   merge: true
+  requestBuffering: Disabled
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute

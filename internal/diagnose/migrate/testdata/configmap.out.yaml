@@ -17,6 +17,7 @@
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Deployment or DaemonSet is not in the input, so its flags are unknown, such as the default certificate and the watched namespaces
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[enable-ocsp]: the key is not converted: OCSP responses are not stapled
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[log-format-escape-json]: the key is not converted: a MeshConfig configures logs and traces
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[proxy-body-size]: by default, chunked request bodies and those above 1024 KiB are streamed; if the backend needs a Content-Length, as Django does, set a limit within backends.requestBufferKiB of the GatewayParameters; otherwise set proxy-request-buffering to off
 # info: ConfigMap/ingress-nginx/ingress-nginx-controller: data[worker-processes]: the key is not converted, because it concerns how nginx schedules its work
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Service is not in the input, so it is unknown whether its address is internal or has source ranges
 
@@ -151,6 +152,7 @@ spec:
 
 # info: Gateway/aether-system/aether-ingress: is not in the input; the routes need its listeners http and https, and it must allow their namespaces in allowedRoutes and allowedListeners
 
+# warning: Ingress/shop/status: metadata.annotations[nginx.ingress.kubernetes.io/proxy-body-size]: chunked request bodies and those above 1024 KiB are streamed; if the backend needs a Content-Length, as Django does, set a limit within backends.requestBufferKiB of the GatewayParameters; otherwise set proxy-request-buffering to off
 ---
 apiVersion: config.aether.io/v1
 kind: AuthPolicy
@@ -201,6 +203,7 @@ metadata:
   namespace: shop
 spec:
   merge: true
+  requestBuffering: KnownLength
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -335,6 +338,7 @@ spec:
         value: /
     name: path-0-0.2
 
+# warning: Ingress/shop/web: metadata.annotations[nginx.ingress.kubernetes.io/proxy-body-size]: chunked request bodies and those above 1024 KiB are streamed; if the backend needs a Content-Length, as Django does, set a limit within backends.requestBufferKiB of the GatewayParameters; otherwise set proxy-request-buffering to off
 ---
 apiVersion: config.aether.io/v1
 kind: TrafficPolicy
@@ -366,6 +370,7 @@ metadata:
   namespace: shop
 spec:
   merge: true
+  requestBuffering: KnownLength
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute

@@ -27,6 +27,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   sessionCookie:
     name: INGRESSCOOKIE
   targetRefs:
@@ -221,6 +222,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -252,6 +254,7 @@ spec:
     path: /home
     pattern: (?i:(?:/|%2F)+)
     statusCode: 302
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute

@@ -118,6 +118,7 @@ spec:
     per: ClientAddress
     requests: 5
     unit: Second
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -310,6 +311,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -647,6 +649,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -1155,6 +1158,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute

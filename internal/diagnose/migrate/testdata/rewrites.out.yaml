@@ -27,6 +27,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   rewrites:
   - path: /$2
     pattern: (?i)/v1/beta(/|$)(.*).*
@@ -52,6 +53,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   rewrites:
   - path: /$2
     pattern: (?i)/v1(/|$)(.*).*
@@ -233,6 +235,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -491,6 +494,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -517,6 +521,7 @@ spec:
   - path: /new/$1
     pattern: (?-ms:(?i:(?:/|%2F)+)old(?i:(?:/|%2F)+)(.*)$.*)
     statusCode: 301
+  requestBuffering: Full
   rewrites:
   - path: /modern/$1
     pattern: (?-ms:(?i:(?:/|%2F)+)legacy(?i:(?:/|%2F)+)(.*)$.*)
@@ -684,6 +689,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   rewrites:
   - path: /$1
     pattern: (?i-s:(?:/|%2F)+APP(?:/|%2F)+((?:).*).*)
@@ -709,6 +715,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   rewrites:
   - path: /$1
     pattern: (?i-s:(?:/|%2F)+ANY(?:/|%2F)+(.*).*)

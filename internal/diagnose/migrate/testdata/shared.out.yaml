@@ -44,6 +44,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -128,6 +129,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -212,6 +214,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute

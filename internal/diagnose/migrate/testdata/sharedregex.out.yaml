@@ -47,6 +47,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -163,6 +164,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
@@ -259,6 +261,7 @@ metadata:
 spec:
   maxRequestBodyKiB: 1024
   merge: true
+  requestBuffering: Full
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute

@@ -2,6 +2,7 @@ package nginx
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"strings"
 
@@ -47,8 +48,32 @@ func (x *run) limitBody(s state, r *expansion.Rule) {
 	// Envoy cannot start to stream a body that outgrows the buffer.
 	r.Traffic.RequestBuffering = trafficv1.BufferingKnownLength
 	if x.owns(s) {
-		x.note(finding(report.ReasonBehaviorDiffers, in.field("proxy-body-size"), 0,
-			"chunked request bodies and those above %d KiB are streamed, and some backends read a chunked body as empty; "+
-				"use a limit within backends.requestBufferKiB of the GatewayParameters, or set proxy-request-buffering to off", size>>10))
+		x.note(finding(report.ReasonBehaviorDiffers, in.field("proxy-body-size"), 0, "%s", unbuffered(limit, size)))
+	}
+}
+
+// The default and the maximum of backends.requestBufferKiB, in bytes.
+const (
+	defaultRequestBuffer = 1 << 20
+	maxRequestBuffer     = 128 << 20
+)
+
+// unbuffered explains a body limit that exceeds the size of the buffer.
+func unbuffered(limit, size uint64) string {
+	fix := fmt.Sprintf("raise backends.requestBufferKiB in the GatewayParameters to %d", (limit+1023)>>10)
+	if limit == 0 || limit > maxRequestBuffer {
+		fix = "set a limit within backends.requestBufferKiB of the GatewayParameters"
+	}
+	return fmt.Sprintf("chunked request bodies and those above %d KiB are streamed; if the backend needs a Content-Length, as Django does, %s; "+
+		"otherwise set proxy-request-buffering to off", size>>10, fix)
+}
+
+// buffering reports a default limit that exceeds the default buffer. A larger buffer needs more memory, so the operator decides.
+func (r *configReader) buffering() {
+	const name = "proxy-body-size"
+	limit, err := parseSize(cmp.Or(r.text(name), "1m"))
+	buffers := canonical(r.text("proxy-request-buffering")) != "false"
+	if err == nil && buffers && (limit == 0 || limit > defaultRequestBuffer) {
+		r.differs(name, "by default, %s", unbuffered(limit, defaultRequestBuffer))
 	}
 }

@@ -66,7 +66,7 @@ func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigM
 	r := &configReader{data: data, fetch: fetch}
 	r.Ingress.Dialect = configv1.IngressDialectNginx
 	for _, step := range []func(){
-		r.permissions, r.defaults, r.retryNonIdempotent, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers,
+		r.permissions, r.defaults, r.buffering, r.retryNonIdempotent, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers,
 		r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.exemptions, r.checkKeys,
 	} {
 		step()

@@ -21,7 +21,8 @@ func readConfigKey(name, value string) *Settings {
 
 func TestConfigMapReportsKeysThatAreNotConverted(t *testing.T) {
 	for _, c := range [][3]string{
-		{"proxy-body-size", "8m", ""},
+		{"proxy-body-size", "512k", ""},
+		{"proxy-body-size", "8m", report.ReasonBehaviorDiffers},
 		{"enable-modsecurity", "false", ""},
 		{"http-redirect-code", "308", ""},
 		{"location-snippet", "add_header A b;", ""},
@@ -136,7 +137,7 @@ func TestEachConvertedKeyHasAnEffect(t *testing.T) {
 		"load-balance":            {"round_robin", `"load-balance":"round_robin"`, nil},
 		"upstream-hash-by":        {"$host", `"upstream-hash-by":"$host"`, nil},
 		"proxy-request-buffering": {"off", `"proxy-request-buffering":"off"`, nil},
-		"proxy-body-size":         {"8m", `"proxy-body-size":"8m"`, nil},
+		"proxy-body-size":         {"8k", `"proxy-body-size":"8k"`, nil},
 		"proxy-cookie-domain":     {"a b", `"proxy-cookie-domain":"a b"`, nil},
 		"proxy-cookie-path":       {"/a /", `"proxy-cookie-path":"/a /"`, nil},
 		"proxy-next-upstream":     {"off", `"proxy-next-upstream":"off"`, nil},

@@ -26,6 +26,8 @@ func requestDifferences() []Difference {
 			"A backend that answers, and closes the connection without reading a body above 64 KiB", "the answer usually arrives",
 			"the client often gets an error instead", "http.md#responses-during-an-upload",
 		},
+		{"Bodies of gRPC-Web calls", "buffered", "streamed", "trafficpolicy.md#request-buffering"},
+		{"A request with both a body and an allowed `Upgrade`", "forwarded whole", "the body waits until the backend accepts the upgrade", "backends.md#protocols"},
 		{"Many headers", "limited only by size", "at most 500, and each cookie counts over HTTP/2", "http.md#header-size"},
 		{"Case of response header names", "kept over HTTP/1.1", "lower case", ""},
 		{"`QUERY` without `Content-Type`", "forwarded", "400", ""},
