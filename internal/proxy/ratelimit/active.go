@@ -25,8 +25,12 @@ const (
 	minShare  = 128
 )
 
-// leaveDelay is the wait before a refusal. A client can start a request before the end of its last one has been counted.
-const leaveDelay = 50 * time.Millisecond
+// A client can start a request before the end of its last one has been counted, so a refusal is checked again. One long
+// wait would not do, because it can pass while the whole process has no CPU.
+const (
+	rechecks     = 5
+	recheckDelay = 20 * time.Millisecond
+)
 
 var (
 	errOverLimit = errors.New("the client has too many requests in progress")
@@ -57,8 +61,8 @@ func (a *Active) Process(stream processv3.ExternalProcessor_ProcessServer) error
 		return status.Errorf(codes.InvalidArgument, "%s: %v", wire.ActiveLimitKey, err)
 	}
 	err = a.enter(q.client, q.limit)
-	if errors.Is(err, errOverLimit) {
-		<-time.After(leaveDelay)
+	for i := 0; i < rechecks && errors.Is(err, errOverLimit); i++ {
+		<-time.After(recheckDelay)
 		err = a.enter(q.client, q.limit)
 	}
 	switch {

@@ -215,7 +215,7 @@ func pathPrefix(t *testing.T, r *rig) {
 }
 
 func fileServerSnippet(t *testing.T, r *rig) {
-	r.apply(t, annotated("files", values{"enable-cors": "true", "proxy-body-size": "10G", "server-snippet": `
+	r.apply(t, annotated("files", values{"enable-cors": "true", "proxy-body-size": "10G", "proxy-request-buffering": "off", "server-snippet": `
 		proxy_hide_header X-Powered-By;
 		client_max_body_size 16G; fastcgi_read_timeout 1h; fastcgi_buffers 64 4K; gzip off; proxy_ssl_verify off;
 		rewrite ^/.well-known/finger /index.php?service=finger last;

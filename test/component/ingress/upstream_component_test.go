@@ -68,8 +68,8 @@ func secretTLS(t *testing.T, r *rig) {
 		r.expect(t, request{url: "http://" + name + ".test/"}, "503")
 		r.expectCause(t, name, want)
 	}
-	r.expectStatus(t, request{url: "http://wrong-name.test/"}, 503)
-	r.expectStatus(t, request{url: "http://wrong-ca.test/"}, 503)
+	r.expectStatus(t, request{url: "http://wrong-name.test/"}, 502)
+	r.expectStatus(t, request{url: "http://wrong-ca.test/"}, 502)
 
 	r.apply(t, secret("other", "ca.crt", string(ca.CertPEM())), parameters("backends: {allowUnverifiedTLS: false}"))
 	r.expectAll(t, values{"http://wrong-ca.test/": "inner /", "http://trusting.test/": "503"})
@@ -216,7 +216,7 @@ func connectTimeout(t *testing.T, r *rig) {
 	r.apply(t, serviceAt("default", "silent", silent.Addr().(*net.TCPAddr).Port), ingress{name: "silent", paths: to("/", "silent"), annotations: values{
 		"backend-protocol": "HTTPS", "proxy-connect-timeout": "100ms", "proxy-next-upstream": "off", "proxy-read-timeout": "20",
 	}}.String())
-	r.expectStatus(t, request{url: "http://silent.test/"}, 503)
+	r.expectStatus(t, request{url: "http://silent.test/"}, 504)
 }
 
 // pausedUploads has a backend that reads nothing until a later upload, without long timeouts, has lost its connection.
@@ -243,8 +243,8 @@ func pausedUploads(t *testing.T, r *rig) {
 		go func() { statuses <- upload(host) }()
 	}
 	wait.Until(t, "both uploads arrive", func() bool { return arrived.Load() == 2 })
-	if got := upload("brief.test"); got != http.StatusServiceUnavailable {
-		t.Errorf("the default timeouts give %d, want 503", got)
+	if got := upload("brief.test"); got != http.StatusBadGateway {
+		t.Errorf("the default timeouts give %d, want 502", got)
 	}
 	close(resume)
 	for range hosts {
