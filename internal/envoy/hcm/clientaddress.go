@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
-	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 	customv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/original_ip_detection/custom_header/v3"
 	xffv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/http/original_ip_detection/xff/v3"
@@ -84,7 +83,7 @@ func (c Config) configureClientAddress(m *hcmv3.HttpConnectionManager) error {
 	var p wire.Packer
 	detect := func(name string, config wire.Message) {
 		m.UseRemoteAddress = wrapperspb.Bool(false)
-		m.OriginalIpDetectionExtensions = []*corev3.TypedExtensionConfig{p.Extension("envoy.http.original_ip_detection."+name, config)}
+		m.OriginalIpDetectionExtensions = append(m.OriginalIpDetectionExtensions, p.Extension("envoy.http.original_ip_detection."+name, config))
 	}
 	switch c.addressSource() { // earlyMutation has appended the peer, which is therefore hop 1
 	case fromPeer:
@@ -99,6 +98,9 @@ func (c Config) configureClientAddress(m *hcmv3.HttpConnectionManager) error {
 		trusted := wire.Ranges(wire.WithMapped(wire.Prefixes(c.Proxies.CIDRs)))
 		detect("xff", &xffv3.XffConfig{XffTrustedCidrs: &xffv3.XffTrustedCidrs{Cidrs: trusted}, SkipXffAppend: wrapperspb.Bool(true)})
 	}
+	if c.stopsAtInvalidEntry() { // after an entry such as 999.0.0.1, use the address that the peer reports
+		detect("xff", &xffv3.XffConfig{XffNumTrustedHops: 1, SkipXffAppend: wrapperspb.Bool(true)})
+	}
 	return p.Err()
 }
 
@@ -109,7 +111,11 @@ func (c Config) prepareClientAddress() []*mutationv3.HeaderMutation {
 	case fromHops:
 		return []*mutationv3.HeaderMutation{removePorts(forwardedFor, c.portsToRemove())}
 	case fromRanges:
-		return []*mutationv3.HeaderMutation{newID, shortenForwardedFor(), removePorts(forwardedFor, c.portsToRemove())}
+		list := []*mutationv3.HeaderMutation{newID, shortenForwardedFor(), removePorts(forwardedFor, c.portsToRemove())}
+		if c.stopsAtInvalidEntry() {
+			list = append(list, closeLastGap(), dropInvalidEntries())
+		}
+		return list
 	case fromHeader:
 		value := requestHeader(c.Proxies.Header)
 		last := choose(value+".contains(',')", extract(value, `[\w:.\[\]]*$`, `\0`), value)

@@ -26,6 +26,18 @@ const (
 
 	// portHint occurs once in each entry that lastPort changes.
 	portHint = `(?:\.\d+:\d|\[|\w:\d{5})`
+
+	// addresses matches entries that have the shape of an IP address, up to the end of a list.
+	addresses = `(?:(?:\d+\.\d+\.\d+\.\d+|[[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*)(?:[ \t]*,[ \t,]*|$))+$`
+
+	// lastAddresses captures the entries after the last one that is not an address.
+	lastAddresses = `(?:^|[ ,])(` + addresses + `)`
+
+	// emptyEntry matches an entry without text, which nginx skips and Envoy rejects.
+	emptyEntry = `,[ \t]*,`
+
+	// lastGap captures all of a list except its last run of empty entries.
+	lastGap = `^(\C*[\w:])[ \t]*` + emptyEntry + `[ \t,]*(\C*)$`
 )
 
 // portsToRemove returns the number of entries at the end of X-Forwarded-For that Envoy may have to parse.
@@ -64,6 +76,22 @@ func shortenForwardedFor() *mutationv3.HeaderMutation {
 	return set(forwardedFor, celFormat(choose(tooLong, extract(list, lastEntries, `\0`), unchanged)), overwrite)
 }
 
+// stopsAtInvalidEntry reports whether the search for the client ends with the address after an invalid entry, as in
+// nginx. Envoy would use the peer's address.
+func (c Config) stopsAtInvalidEntry() bool { return c.IngressNginx && c.addressSource() == fromRanges }
+
+// closeLastGap removes the last run of empty entries, such as the one that a trailing comma causes.
+func closeLastGap() *mutationv3.HeaderMutation {
+	list := requestHeader(forwardedFor)
+	return set(forwardedFor, celFormat(choose(matches(list, emptyEntry), extract(list, lastGap, `\1,\2`), unchanged)), overwrite)
+}
+
+// dropInvalidEntries drops the last entry that is not an address, and the entries before it.
+func dropInvalidEntries() *mutationv3.HeaderMutation {
+	list := requestHeader(forwardedFor)
+	return set(forwardedFor, celFormat(choose(matches(list, "^"+addresses), unchanged, extract(list, lastAddresses, `\1`))), overwrite)
+}
+
 // ForwardedFor predicts the X-Forwarded-For header that routes and backends see, given the list with the peer appended.
 func (c Config) ForwardedFor(list string) string {
 	if c.addressSource() == fromRanges && strings.Count(list, ",") >= maxEntries {
@@ -71,6 +99,13 @@ func (c Config) ForwardedFor(list string) string {
 	}
 	for range c.portsToRemove() {
 		list = regexp.MustCompile(strings.ReplaceAll(lastPort, `\C`, ".")).ReplaceAllString(list, "$1$2$3$4$5")
+	}
+	if !c.stopsAtInvalidEntry() {
+		return list
+	}
+	list = regexp.MustCompile(strings.ReplaceAll(lastGap, `\C`, ".")).ReplaceAllString(list, "$1,$2")
+	if part := regexp.MustCompile(lastAddresses).FindStringSubmatch(list); part != nil {
+		return part[1]
 	}
 	return list
 }
