@@ -31,6 +31,7 @@ func (c *Controller) Check(o *networkingv1.Ingress) []Finding {
 	x.snippets()
 	x.blockLists()
 	x.globalAlternative()
+	x.globalCheck()
 	if c.pod != nil {
 		x.class()
 		x.namespace()

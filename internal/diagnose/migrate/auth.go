@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/model/htpasswd"
 	"aether.io/aether/internal/model/object"
 )
@@ -33,4 +34,21 @@ func (r *rule) requireAllChecks(spec *configv1.AuthPolicySpec) {
 		r.site.ingress.note(Warning, annotations, "a request needs both the password and the external check; make the Gateway's address list binding to keep satisfy: any")
 	}
 	spec.Satisfy = ""
+}
+
+// liftsOnlyExternalCheck reports whether a public rule of a site would skip an external check, without skipping
+// another check or exposing the response of a policy.
+func (m *migration) liftsOnlyExternalCheck(s *site) (lifts bool) {
+	for _, k := range m.policiesAbove(s) {
+		if p, is := m.objects[k].(*trafficv1.TrafficPolicy); is && (p.Spec.DirectResponse != nil || len(p.Spec.Redirects) > 0) {
+			return false
+		}
+	}
+	for _, p := range m.inherited(s) {
+		if p.Basic != nil || p.JWT != nil || p.OIDC != nil || p.Satisfy == configv1.AuthSatisfyAny {
+			return false
+		}
+		lifts = lifts || p.External != nil
+	}
+	return lifts
 }

@@ -44,3 +44,20 @@ spec: {gatewayRef: {name: web}, dialect: IngressNginx}`
 	_, got := convert(t, config(t), input)
 	expect(t, got, []string{"192.0.2.0/24"}, []string{"satisfy: Any"})
 }
+
+func TestGlobalCheckWithResponsesOfTheProxy(t *testing.T) {
+	const checked, public = "must pass global-auth-url before a return", "public: true"
+	const settings = `---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: ingress-nginx-controller, namespace: ingress-nginx}
+data: {global-auth-url: "http://sso.auth.svc/", allow-snippet-annotations: "true", annotations-risk-level: Critical}`
+	for snippet, c := range map[string]struct{ want, not string }{
+		"return 200 text;": {checked, public}, "return 403;": {checked, public}, "return 204;": {public, checked}, "return 301 https://new.test/;": {public, checked},
+	} {
+		_, got := convert(t, config(t), oneIngress("web", map[string]string{"configuration-snippet": snippet}, "/")+settings)
+		expect(t, got, []string{c.want, "x-sent-from"}, []string{c.not})
+	}
+	_, got := convert(t, config(t), oneIngress("web", map[string]string{"auth-tls-secret": "shop/ca", "auth-tls-verify-client": "off"}, "/")+settings)
+	expect(t, got, []string{"the client's own ssl-client-* headers"}, nil)
+}

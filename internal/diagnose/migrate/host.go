@@ -89,6 +89,7 @@ func (m *migration) virtualHost(at key.Host, sites []*site) *virtualHost {
 				r.place.Hostnames = []string{s.Name}
 			}
 			r.Headers = slices.DeleteFunc(r.Headers, func(h route.HeaderMatch) bool { return isImplied(s.Name, h) })
+			r.AnswersFirst = r.AnswersFirst && m.liftsOnlyExternalCheck(s)
 			v.rules = append(v.rules, r)
 		}
 	}
@@ -223,6 +224,9 @@ func (v *virtualHost) fold() {
 		}
 		merged, pattern := next.clone(), r.Patterns[len(next.Patterns)].Regex
 		if (v.foldRedirect(r, merged, pattern) || v.foldRewrite(r, merged, pattern)) && max(len(merged.Traffic.Redirects), len(merged.Traffic.Rewrites)) <= maxCaptures {
+			if r.AnswersFirst && !next.AnswersFirst {
+				r.site.ingress.note(Warning, r.field(), "the Gateway's external check precedes a redirect, because the redirect shares its rule with other requests")
+			}
 			v.rules = slices.Replace(v.rules, i, i+2, merged)
 		}
 	}

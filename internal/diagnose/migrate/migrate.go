@@ -282,7 +282,7 @@ func (m *migration) general() (s Section) {
 	for _, text := range []string{
 		"X-Forwarded-For and X-Request-ID follow the Gateway's settings",
 		"paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access",
-		"the redirect to HTTPS keeps a trailing slash",
+		"the redirects to HTTPS and www keep a trailing slash",
 		"limits answer 429 instead of 503, and a rate limit counts separately for each HTTPRoute",
 		"a missing Service or an unusable AuthPolicy answers 500 instead of 503",
 		"a wildcard host matches any number of labels, and not just one",

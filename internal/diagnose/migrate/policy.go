@@ -10,11 +10,16 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
 )
 
 // authPolicy returns the AuthPolicy of a rule without targets, or nil.
 func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
+	if r.AnswersFirst {
+		r.Public = true
+		r.Auth = &configv1.AuthPolicySpec{Public: true}
+	}
 	if r.Auth == nil {
 		return nil
 	}
@@ -23,6 +28,7 @@ func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
 		r.relocate(&spec.External.BackendRef)
 	}
 	if r.Options.StatusOnly && spec.External != nil {
+		nginx.AddControllerHeaders(spec.External)
 		r.site.ingress.note(Warning, r.Fields["external"], "a client that the authorization service denies gets that service's response, and not just its status")
 	}
 	isAuthorization := func(h configv1.AuthIdentityHeader) bool { return h == "authorization" }
@@ -55,14 +61,20 @@ func (m *migration) authPolicy(r *rule) *configv1.AuthPolicySpec {
 
 // inherited returns the AuthPolicies of a site's listener and Gateway that a route can lift, the most specific first.
 func (m *migration) inherited(s *site) (list []*configv1.AuthPolicySpec) {
+	for _, k := range m.policiesAbove(s) {
+		if p, is := m.objects[k].(*configv1.AuthPolicy); is && !p.Spec.Binding {
+			list = append(list, &p.Spec)
+		}
+	}
+	return list
+}
+
+// policiesAbove returns the policies of a site's listener and Gateway, the most specific first.
+func (m *migration) policiesAbove(s *site) (list []object.Key) {
 	parent := s.Listener.Parent()
 	owner := parent.Object(parent.Kind)
 	for _, target := range slices.Compact([]policyTarget{{owner, s.Listener.Name}, {owner, ""}, {s.VirtualHost.Table.Gateway.Object(object.Gateway), ""}}) {
-		for _, k := range m.policies[target] {
-			if p, is := m.objects[k].(*configv1.AuthPolicy); is && !p.Spec.Binding {
-				list = append(list, &p.Spec)
-			}
-		}
+		list = append(list, m.policies[target]...)
 	}
 	return list
 }

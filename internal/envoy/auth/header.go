@@ -50,3 +50,6 @@ func headerList(names ...string) *matcherv3.ListStringMatcher {
 	}
 	return list
 }
+
+// SentFrom is the value of X-Sent-From in the checks of ingress-nginx. Some services select their behavior by it.
+const SentFrom = "nginx-ingress-controller"

@@ -135,7 +135,8 @@ type External struct {
 	Any2xx          bool     `json:"any2xx,omitempty"`
 	SignInURL       string   `json:"signInURL,omitempty"` // see [SignInURL]
 	AllowPreflights bool     `json:"allowPreflights,omitempty"`
-	// StatusOnly passes on nothing but the statuses 401 and 403 and a challenge. It requires URL.
+	// StatusOnly passes on nothing but the statuses 401 and 403 and a challenge. The check also gets
+	// X-Scheme and X-Sent-From, as in ingress-nginx. It requires URL.
 	StatusOnly bool `json:"statusOnly,omitempty"`
 	// ClearAuthorization removes the client's Authorization header unless the service replaces it. It requires URL.
 	ClearAuthorization bool `json:"clearAuthorization,omitempty"`

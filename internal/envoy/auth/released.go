@@ -3,6 +3,7 @@ package auth
 import (
 	"maps"
 	"reflect"
+	"strings"
 	"time"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -25,7 +26,7 @@ func (b *builder) ask(c Check, timeout time.Duration, mutable []string) *extauth
 	return filter
 }
 
-// standIn returns a check with only the fields of 0.3.0 that admits no further request.
+// standIn returns a check with only the fields of 0.3.0 that admits no further request, unless 0.3.0 did.
 func (c Check) standIn() (Check, bool) {
 	c.Alternatives = nil // the credentials become mandatory
 	if c.External == nil {
@@ -36,6 +37,11 @@ func (c Check) standIn() (Check, bool) {
 	e.SignInParameter = ""
 	e.SetHeaders = maps.Clone(e.SetHeaders)
 	delete(e.SetHeaders, "x-auth-request-redirect") // it only selects the page after a login
+	if e.StatusOnly {                               // 0.3.0 served auth-tls-verify-client: off without these
+		maps.DeleteFunc(e.SetHeaders, func(name, value string) bool {
+			return strings.HasPrefix(name, "ssl-client-") && (value == "" || value == "NONE")
+		})
+	}
 	c.External = &e
 	return c, c.Basic == nil && len(e.SetHeaders) == 0 && !e.ReplaceCookies
 }

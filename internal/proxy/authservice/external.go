@@ -173,6 +173,10 @@ func (e external) headers(r *request) http.Header {
 		out.Set("x-original-uri", r.URI)
 		out.Set("x-real-ip", r.client.Unmap().String())
 	}
+	if e.StatusOnly {
+		out.Set("x-scheme", r.Scheme)
+		out.Set("x-sent-from", auth.SentFrom)
+	}
 	return out
 }
 

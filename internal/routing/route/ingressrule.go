@@ -163,7 +163,8 @@ func (x *ingressCompiler) applyPolicies(site IngressSite, list []expansion.Rule,
 	*out = x.config.Policies.Apply(x.node, routepolicy.Site{
 		Route: x.key, Listener: key.Section{Parent: site.Listener.Parent(), Section: site.Listener.Name}, Gateway: x.gateway,
 		Plaintext: !site.Listener.Secure, StreamIdleTimeout: x.parent.HTTP.StreamIdleTimeout,
-		Inline: func(rule string) []routepolicy.Inline { return inline[rule] },
+		Inline:       func(rule string) []routepolicy.Inline { return inline[rule] },
+		AnswersFirst: func(rule int) bool { return list[rule].AnswersFirst },
 	}, out.Set)
 	for _, u := range out.Unusable {
 		rule := &list[u.Rule]

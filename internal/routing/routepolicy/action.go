@@ -78,7 +78,7 @@ func (p *Policies) UnverifiedRules(c *incremental.Node, sites []Site, set httpru
 	}
 	return slices.DeleteFunc(slices.Compact(rules), func(rule int) bool {
 		return slices.ContainsFunc(sites, func(at Site) bool {
-			return !at.action(p.effective(c, at, set.Section(rule), false), false).UnverifiedTLS
+			return !at.action(p.effective(c, at, planKey{rule: set.Section(rule)}), false).UnverifiedTLS
 		})
 	})
 }

@@ -29,6 +29,8 @@ type Site struct {
 
 	// Inline returns the policies that the route itself has for a rule. It is nil for Gateway API routes.
 	Inline func(rule string) []Inline
+	// AnswersFirst reports whether the proxy's own response to a rule precedes [Kind.AfterAnswer]. It can be nil.
+	AnswersFirst func(rule int) bool
 
 	grpc bool // set by [Policies.Apply]
 }
@@ -84,12 +86,17 @@ type plan struct {
 
 // planKey holds the properties of a rule that select its plan.
 type planKey struct {
-	rule    string // its name, or ""
-	toHTTPS bool   // it only redirects from HTTP to HTTPS
+	rule         string // its name, or ""
+	toHTTPS      bool   // it only redirects from HTTP to HTTPS
+	answersFirst bool   // see [Site.AnswersFirst]
 }
 
 func (p *Policies) plan(c *incremental.Node, at Site, k planKey) plan {
-	policies := p.effective(c, at, k.rule, k.toHTTPS)
+	policies := p.effective(c, at, k)
+	if k.answersFirst && slices.ContainsFunc(policies, effective.replacesAnswer) {
+		k.answersFirst = false
+		policies = p.effective(c, at, k)
+	}
 	chains, fit := at.chains(policies)
 	if !fit {
 		last := lastCheck(policies)
@@ -123,7 +130,7 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 			continue
 		}
 		planFor := func(toHTTPS bool) plan {
-			k := planKey{set.Section(m.Rule), toHTTPS}
+			k := planKey{set.Section(m.Rule), toHTTPS, at.answersFirst(m)}
 			if _, known := plans[k]; !known {
 				plans[k] = p.plan(c, at, k)
 				for _, e := range plans[k].policies {

@@ -43,6 +43,8 @@ type Kind struct {
 	Options []string
 	// BeforeRedirect holds those of the inherited checks that also apply to a redirect from HTTP to HTTPS.
 	BeforeRedirect []string
+	// AfterAnswer lists the inherited settings that a rule with [Site.AnswersFirst] skips, unless they are binding.
+	AfterAnswer []string
 }
 
 // Effect is a compiled policy. The graph compares it with reflect.DeepEqual, so it holds no protobuf

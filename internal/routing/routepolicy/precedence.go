@@ -32,14 +32,13 @@ type resolver struct {
 }
 
 // effective returns the policies of a rule. For each kind, the binding policies come first, from the least
-// specific, and then the others, from the most specific. toHTTPS means that the rule only redirects from HTTP
-// to HTTPS.
-func (p *Policies) effective(c *incremental.Node, at Site, rule string, toHTTPS bool) []effective {
-	targets := at.Targets(rule)
+// specific, and then the others, from the most specific.
+func (p *Policies) effective(c *incremental.Node, at Site, k planKey) []effective {
+	targets := at.Targets(k.rule)
 	var inline []Inline
 	switch {
 	case at.Inline != nil:
-		inline, targets = at.Inline(rule), at.Targets("")
+		inline, targets = at.Inline(k.rule), at.Targets("")
 	case !p.targetRoute(c, at.Route): // each lookup of a target is a node in the graph
 		targets = slices.DeleteFunc(targets, func(t policy.Target) bool { return t.Object == at.Route })
 	}
@@ -48,7 +47,10 @@ func (p *Policies) effective(c *incremental.Node, at Site, rule string, toHTTPS 
 		r := resolver{Policies: p, node: c, at: at, kind: kind, schema: p.schemas[kind.Kind]}
 		r.own = r.compileInline(inline)
 		for _, e := range r.bind(r.inherit(targets)) {
-			if e = r.narrow(e, toHTTPS); e.usable() || e.FailClosed {
+			if k.answersFirst {
+				e.omitted |= r.afterAnswer(e)
+			}
+			if e = r.narrow(e, k.toHTTPS); e.usable() || e.FailClosed {
 				list = append(list, e)
 			}
 		}

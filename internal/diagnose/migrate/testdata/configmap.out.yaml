@@ -6,7 +6,7 @@
 # warning: behind the trusted proxies of Gateway aether-system/aether-ingress, X-Forwarded-For is the whole list instead of the client address; a client can supply its first entries, so backends must count from its end
 # info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
-# info: the redirect to HTTPS keeps a trailing slash
+# info: the redirects to HTTPS and www keep a trailing slash
 # info: limits answer 429 instead of 503, and a rate limit counts separately for each HTTPRoute
 # info: a missing Service or an unusable AuthPolicy answers 500 instead of 503
 # info: a wildcard host matches any number of labels, and not just one
@@ -74,6 +74,11 @@ spec:
       port: 4180
     method: GET
     protocol: HTTP
+    setHeaders:
+    - name: x-scheme
+      value: $scheme
+    - name: x-sent-from
+      value: nginx-ingress-controller
     timeoutMilliseconds: 60000
     url: http://sso.auth.svc.cluster.local:4180/check
   merge: true

@@ -4,7 +4,7 @@
 # warning: backends no longer get X-Real-IP; the routes remove it, so that no client can supply it; read the client address from X-Forwarded-For
 # info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
-# info: the redirect to HTTPS keeps a trailing slash
+# info: the redirects to HTTPS and www keep a trailing slash
 # info: limits answer 429 instead of 503, and a rate limit counts separately for each HTTPRoute
 # info: a missing Service or an unusable AuthPolicy answers 500 instead of 503
 # info: a wildcard host matches any number of labels, and not just one
@@ -92,6 +92,11 @@ spec:
       port: 80
     method: GET
     protocol: HTTP
+    setHeaders:
+    - name: x-scheme
+      value: $scheme
+    - name: x-sent-from
+      value: nginx-ingress-controller
     timeoutMilliseconds: 60000
     url: http://sso.auth.svc.cluster.local/check
   merge: true

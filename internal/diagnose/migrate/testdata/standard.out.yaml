@@ -1,6 +1,6 @@
 # info: X-Forwarded-For and X-Request-ID follow the Gateway's settings
 # info: paths are compared as sent: with repeated slashes or %2F, a request can reach a broader rule, but not past a rule that restricts access
-# info: the redirect to HTTPS keeps a trailing slash
+# info: the redirects to HTTPS and www keep a trailing slash
 # info: limits answer 429 instead of 503, and a rate limit counts separately for each HTTPRoute
 # info: a missing Service or an unusable AuthPolicy answers 500 instead of 503
 # info: a wildcard host matches any number of labels, and not just one

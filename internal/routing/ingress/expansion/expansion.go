@@ -190,6 +190,8 @@ type Policies struct {
 	Traffic *trafficv1.TrafficPolicySpec
 	// Variant distinguishes the external checks that one Ingress has on different hosts.
 	Variant string
+	// AnswersFirst lets a redirect or an empty response skip an inherited external check. See [routepolicy.Site].
+	AnswersFirst bool
 	// Public keeps the rule from inheriting authentication and external checks. Address lists and binding policies
 	// still apply.
 	Public  bool

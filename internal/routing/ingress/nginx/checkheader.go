@@ -93,3 +93,17 @@ func setCheckHeader(check *configv1.ExternalAuth, name, text string) error {
 	}
 	return nil
 }
+
+// AddControllerHeaders gives the check of an AuthPolicy the headers that the check of an Ingress has without a setting.
+func AddControllerHeaders(check *configv1.ExternalAuth) {
+	defaultCheckHeader(check, "x-scheme", "$scheme")
+	defaultCheckHeader(check, "x-sent-from", auth.SentFrom)
+}
+
+// defaultCheckHeader sets a header of a check, unless a snippet has set it.
+func defaultCheckHeader(check *configv1.ExternalAuth, name, text string) {
+	h := configv1.ExternalAuthHeader{Name: configv1.AuthHeaderName(name), Value: text}
+	if !slices.ContainsFunc(check.SetHeaders, func(o configv1.ExternalAuthHeader) bool { return o.Name == h.Name }) {
+		check.SetHeaders = append(slices.Clip(check.SetHeaders), h)
+	}
+}

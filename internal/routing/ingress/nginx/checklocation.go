@@ -24,7 +24,7 @@ func (e *expander) checkLocation(in *Ingress, host string, u *url.URL) *location
 		origin = cmp.Or(e.origins[host], host)
 	}
 	server := e.servers.Server(origin)
-	if server == nil || u.Port() != "" || server.clients != nil || server.passthrough {
+	if server == nil || u.Port() != "" || server.clients != nil || server.deniesAll() || server.passthrough {
 		return nil
 	}
 	list := e.servers.Locations(origin)

@@ -434,6 +434,7 @@ func (r *configReader) globalAuth() {
 		return
 	}
 	r.External = in.auth.external
+	AddControllerHeaders(r.External)
 	// Only the full DNS name of a Service identifies it without a namespace to start from.
 	e := &expander{env: expansion.Env{Exists: func(key.Name) bool { return false }}}
 	if b, inCluster := e.serviceAt("", u); inCluster {

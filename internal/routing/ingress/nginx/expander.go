@@ -5,9 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/report"
 )
@@ -83,8 +81,7 @@ func (e *expander) own(host string) Locations {
 func (e *expander) Rules(at expansion.Site) (rules []expansion.Rule) {
 	origin := e.origins[at.Host]
 	if e.redirects[at.Host] {
-		redirect := &route.Redirect{Host: origin, Status: 308}
-		return []expansion.Rule{{Name: expansion.AliasRule, Rank: httprule.Rank{expansion.DefaultClass}, Filters: route.Filters{Redirect: redirect}}}
+		return e.wwwRedirect(at, origin)
 	}
 	x := &run{expander: e, site: at, origin: origin, server: e.servers.Server(origin)}
 	e.checkPaths(origin, x.server)

@@ -80,6 +80,7 @@ func (x *run) authenticate(s state, r *expansion.Rule, filter *configv1.ClientIP
 	if spec.Public = spec.ClientIP == nil && spec.Basic == nil && spec.External == nil; !spec.Public || r.Public {
 		r.Auth = spec
 	}
+	x.checkWithoutCertificate(r)
 	return err
 }
 
@@ -167,6 +168,7 @@ func (x *run) requestHeaders(s state, r *expansion.Rule) {
 	for _, b := range x.contexts(s) {
 		list = append(list, b.input...)
 	}
+	list = append(list, x.noCertificateHeaders()...)
 	if in.prefixHeader != "" && in.rewrites(s.at.text) {
 		list = append(list, header{name: "x-forwarded-prefix", value: in.prefixHeader, field: in.field("x-forwarded-prefix")})
 	}

@@ -20,8 +20,10 @@ import (
 
 // The headers that describe a client's certificate.
 const (
-	verifyHeader  = "ssl-client-verify"
-	subjectHeader = "ssl-client-subject-dn"
+	verifyHeader      = "ssl-client-verify"
+	subjectHeader     = "ssl-client-subject-dn"
+	issuerHeader      = "ssl-client-issuer-dn"
+	certificateHeader = "ssl-client-cert"
 )
 
 // clients holds the client certificate settings of a host.
@@ -36,7 +38,7 @@ type clients struct {
 func (r *reader) readHost() {
 	h := hostSettings{
 		snippet: r.snippet("server-snippet", r.text("server-snippet"), true), appRoot: r.text("app-root"), clients: r.clients(),
-		passthrough: r.flag("ssl-passthrough", false), www: r.flag("from-to-www-redirect", false),
+		passthrough: r.flag("ssl-passthrough", false), www: r.flag("from-to-www-redirect", false), verifyOff: r.verifyOff(),
 	}
 	if h.appRoot != "" && (!strings.HasPrefix(h.appRoot, "/") || strings.ContainsAny(h.appRoot, " \t\r\n")) {
 		r.differs("app-root", "%q is not a path, so requests for / are not redirected", h.appRoot)
@@ -80,10 +82,10 @@ func (r *reader) clients() *clients {
 	}
 	c.MaxDepth = uint32(r.number("auth-tls-verify-depth", 1, maxDepth)) + 1 // nginx does not count the root
 	c.Headers = []hcm.CertificateHeader{
-		{Name: verifyHeader, Detail: "Result"}, {Name: subjectHeader, Detail: "Subject", Always: true}, {Name: "ssl-client-issuer-dn", Detail: "Issuer", Always: true},
+		{Name: verifyHeader, Detail: "Result"}, {Name: subjectHeader, Detail: "Subject", Always: true}, {Name: issuerHeader, Detail: "Issuer", Always: true},
 	}
 	if r.flag("auth-tls-pass-certificate-to-upstream", false) {
-		c.Headers = append(c.Headers, hcm.CertificateHeader{Name: "ssl-client-cert", Detail: "Certificate"})
+		c.Headers = append(c.Headers, hcm.CertificateHeader{Name: certificateHeader, Detail: "Certificate"})
 	}
 	c.Label, c.Field, c.invalid = fmt.Sprintf("%s/%d", c.CA, c.MaxDepth), r.field("auth-tls-secret"), len(r.in.findings) > findings
 	return c
@@ -111,6 +113,7 @@ func (e *expander) findHosts() (hosts []expansion.Host) {
 	for _, h := range own {
 		e.checkHostSettings(h.Name)
 		e.checkPlainHTTP(h.Name)
+		e.checkVerifyOff(h.Name)
 		e.checkAliases(h.Name)
 	}
 	for _, alias := range in.settings().aliases {

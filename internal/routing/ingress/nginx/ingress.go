@@ -64,6 +64,7 @@ type hostSettings struct {
 	snippet     *block
 	appRoot     string
 	clients     *clients
+	verifyOff   *verifyOff
 	passthrough bool
 	aliases     []string
 	www         bool

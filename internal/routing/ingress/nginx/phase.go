@@ -182,7 +182,7 @@ func (x *run) redirectToHTTPS(s state, keepSlash bool, next func(state)) {
 	plain := redirect(route.KeepPath)
 	if m := x.first.match; !keepSlash && !x.site.Portable && (m.Kind != route.PathExact || strings.HasSuffix(m.Value, "/")) {
 		plain = func(s state) {
-			x.ifHeader(s, route.HeaderMatch{Name: route.Target, Value: `[^?]+/`, Regex: true}, redirect(route.TrimSlash), redirect(route.KeepPath))
+			x.ifHeader(s, endsWithSlash(), redirect(route.TrimSlash), redirect(route.KeepPath))
 		}
 	}
 	switch {
@@ -195,11 +195,15 @@ func (x *run) redirectToHTTPS(s state, keepSlash bool, next func(state)) {
 	}
 }
 
+func endsWithSlash() route.HeaderMatch {
+	return route.HeaderMatch{Name: route.Target, Value: `[^?]+/`, Regex: true}
+}
+
 // addSlash redirects to the same path with a trailing slash.
 func (x *run) addSlash(s state) {
 	x.checkRelative(s, route.Redirect{})
 	path := escapeURL(strings.NewReplacer("%", "%25", "?", "%3F", "#", "%23").Replace(s.at.text))
-	x.emit(s, expansion.Rule{Filters: route.Filters{
+	x.emit(s, expansion.Rule{Policies: expansion.Policies{AnswersFirst: true}, Filters: route.Filters{
 		Redirect: &route.Redirect{Status: 301, Path: route.PathChange{Kind: route.ReplacePath, Value: path}}, Response: x.responseHeaders(s, 301),
 	}})
 }

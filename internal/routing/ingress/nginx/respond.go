@@ -44,7 +44,9 @@ func (x *run) respond(s state, st *statement) {
 	case status == 204 || status == 205:
 		body = ""
 	}
-	x.emit(s, x.direct(s, status, body))
+	r := x.direct(s, status, body)
+	r.AnswersFirst = status < 300 && body == "" // a body or an error page may be confidential
+	x.emit(s, r)
 }
 
 // fieldOf returns the field at which to report a setting that may belong to another Ingress.
@@ -133,6 +135,7 @@ func (x *run) redirect(s state, st *statement, status uint32, target value, with
 		r.Traffic, r.Fields["redirects"] = &trafficv1.TrafficPolicySpec{Redirects: []trafficv1.Redirect{capture}}, x.fieldOf(s, st.field)
 	}
 	r.Response = headers.HeaderChange
+	r.AnswersFirst = true
 	x.emit(s, r)
 }
 

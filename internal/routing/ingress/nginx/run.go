@@ -118,7 +118,11 @@ func (x *run) verifyClient(s state, next func(state)) {
 	respond := func(status int, text string) func(state) {
 		return func(s state) { x.respond(s, &statement{status: status, text: text, field: "spec.rules"}) }
 	}
+	wrongSubject := respond(403, "client certificate unauthorized")
 	switch {
+	case x.server.deniesAll():
+		wrongSubject(s)
+		return
 	case c == nil, !x.site.Secure && x.first.isChallenge():
 		next(s)
 		return
@@ -133,7 +137,7 @@ func (x *run) verifyClient(s state, next func(state)) {
 	accept := next
 	if c.subject != "" {
 		accept = func(s state) {
-			x.ifHeader(s, route.HeaderMatch{Name: subjectHeader, Value: c.subject, Regex: true}, next, respond(403, "client certificate unauthorized"))
+			x.ifHeader(s, route.HeaderMatch{Name: subjectHeader, Value: c.subject, Regex: true}, next, wrongSubject)
 		}
 	}
 	// A client can send requests for this host on a connection for another.

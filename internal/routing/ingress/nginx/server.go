@@ -24,6 +24,7 @@ type Server struct {
 	snippetOwner key.Name
 	appRoot      []statement
 	clients      *clients
+	verifyOff    *verifyOff // applies only without clients
 	aliases      *aliases
 
 	contested map[claim]key.Name // the owners of the paths that several Ingresses have
@@ -105,6 +106,7 @@ func (s *Server) addSettings(in *Ingress, host string) {
 	own := in.settings()
 	s.tls = s.tls || len(in.object.Spec.TLS) > 0 && host != hostname.Any
 	s.passthrough, s.clients = s.passthrough || own.passthrough, cmp.Or(s.clients, own.clients)
+	s.verifyOff = cmp.Or(s.verifyOff, own.verifyOff)
 	if s.snippet == nil && own.snippet != nil {
 		s.snippet, s.snippetOwner = own.snippet, in.name()
 	}

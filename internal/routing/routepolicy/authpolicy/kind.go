@@ -34,6 +34,7 @@ func Kind() routepolicy.Kind {
 		Group:          []string{"basic", "jwt", "oidc"},
 		Options:        []string{"public", "satisfy"},
 		BeforeRedirect: []string{"clientIP"},
+		AfterAnswer:    []string{"external"},
 	}
 }
 
