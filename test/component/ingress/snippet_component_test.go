@@ -27,6 +27,7 @@ func TestSnippetsAndPages(t *testing.T) {
 	t.Run("an alias serves its namespace's part of a host", func(t *testing.T) { wholeHostAlias(t, r) })
 	t.Run("a page replaces the whole response", func(t *testing.T) { wholePages(t, r) })
 	t.Run("headers follow their ConfigMap", func(t *testing.T) { configMapHeaders(t, r) })
+	t.Run("an Ingress overrides inherited headers", func(t *testing.T) { inheritedHeaders(t, r) })
 	t.Run("no snippet skips a block list", func(t *testing.T) { classDenials(t, r) })
 	t.Run("a condition has the address from trusted hops", func(t *testing.T) { forwardedAddress(t, r) })
 }
@@ -239,6 +240,27 @@ func classDenials(t *testing.T, r *rig) {
 		}
 	}
 	expectHeaders(t, r.expect(t, request{url: "http://blocking.test/"}, "a /").header, values{"x-site": "eu"})
+}
+
+func inheritedHeaders(t *testing.T, r *rig) {
+	const common = `http { more_set_headers "X-H: class" "Access-Control-Max-Age: 1"; } server { more_set_headers "X-S: class"; } more_set_headers "X-L: class";`
+	const own = `more_set_headers "X-H: own" "X-S: own" "X-L: own";`
+	cases := map[string]struct{ annotations, want values }{
+		"inherits":  {nil, values{"x-h": "class", "x-s": "class", "x-l": "class"}},
+		"overrides": {values{"configuration-snippet": own}, values{"x-h": "own", "x-s": "own", "x-l": "class"}},
+		"clears":    {values{"configuration-snippet": "more_clear_headers X-H X-S;"}, values{"x-h": "", "x-s": ""}},
+		"in-server": {values{"server-snippet": own + "location /own { return 200; }"}, values{"x-h": "own", "x-s": "class"}},
+		"with-cors": {values{"enable-cors": "true", "cors-max-age": "2"}, values{"access-control-max-age": "2"}},
+	}
+	objects := []string{class("enclosing", fmt.Sprintf("dialect: IngressNginx, commonSnippet: %q", common))}
+	for name, c := range cases {
+		objects = append(objects, ingress{name: name, class: "enclosing", annotations: c.annotations}.String())
+	}
+	r.apply(t, objects...)
+	for name, c := range cases {
+		expectHeaders(t, r.expect(t, request{url: "http://" + name + ".test/"}, "a /").header, c.want)
+	}
+	expectHeaders(t, r.expect(t, request{url: "http://in-server.test/own"}, "200").header, values{"access-control-max-age": "1", "x-s": "class", "x-l": "own"})
 }
 
 func forwardedAddress(t *testing.T, r *rig) {

@@ -15,11 +15,12 @@ func appliedKeys() []settingGroup {
 		group(Partial, `retry-non-idempotent=false`, "an Ingress with its own proxy-next-upstream must list non_idempotent there").testedBy(test),
 		group(Converted, `hsts hsts-include-subdomains hsts-max-age hsts-preload`,
 			"becomes strictTransportSecurity").testedBy(test),
-		group(Converted, `add-headers block-referers block-user-agents compute-full-forwarded-for hide-headers location-snippet
+		group(Converted, `add-headers hide-headers`, "becomes the block http of commonSnippet; add-headers gives a warning about unknown hosts").testedBy(test),
+		group(Converted, `block-referers block-user-agents compute-full-forwarded-for location-snippet
 			proxy-add-original-uri-header proxy-set-headers`,
 			"becomes a part of commonSnippet").testedBy(test),
 		group(Converted, `server-snippet`,
-			"directives for responses become a part of commonSnippet, with a warning; those that can restrict access are unsupported").testedBy(test),
+			"directives for responses become the block server of commonSnippet, with a warning; those that can restrict access are unsupported").testedBy(test),
 		group(Converted, `global-allowed-response-headers`, "becomes allowedResponseHeaders").testedBy(test),
 		group(Converted, `enable-real-ip forwarded-for-header proxy-real-ip-cidr use-forwarded-headers`,
 			"becomes clients.trustedProxies in the GatewayParameters").testedBy(test),

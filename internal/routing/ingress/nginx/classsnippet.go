@@ -1,9 +1,107 @@
 package nginx
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+
+	crossplane "github.com/nginxinc/nginx-go-crossplane"
+
+	"aether.io/aether/internal/routing/report"
 )
+
+// commonSnippet reads the class's snippet. Its findings belong to the field that selects the class.
+func (r *reader) commonSnippet() *block {
+	first := len(r.in.findings)
+	p := snippetReader{reader: r, at: "spec.ingressClassName", ofClass: true}
+	b := p.read(r.in.class.Spec.CommonSnippet, false)
+	r.in.denials = leadingDenials(b)
+	if b != nil && len(b.statements) > 0 && b.statements[0].kind == returns && b.statements[0].status == 503 { // see [ReadConfigMap]
+		p.note(report.ReasonUnsupportedSetting, b.statements[0].line, "return 503 closes all paths; aetherctl migrate adds it for a restriction that it cannot convert")
+	}
+	for i := range r.in.findings[first:] {
+		f := &r.in.findings[first+i]
+		f.Message = fmt.Sprintf("commonSnippet of IngressParameters %s: %s", r.in.class.Parameters, f.Message)
+	}
+	return b
+}
+
+// enclosing holds the blocks http and server of a class's snippet. Either may be nil.
+type enclosing struct{ http, server *block }
+
+func isEnclosing(directive string) bool { return directive == "http" || directive == "server" }
+
+// matchEnclosing lets the parser accept the enclosing blocks in a location. They have the syntax of the block types.
+func matchEnclosing(directive string) ([]uint, bool) {
+	if !isEnclosing(directive) {
+		return nil, false
+	}
+	return crossplane.MatchOssLatest("types")
+}
+
+// inheritedDirectives lists the directives that an enclosing block can have.
+var inheritedDirectives = strings.Fields(`add_header default_type expires grpc_hide_header more_clear_headers more_set_headers
+	proxy_cookie_flags proxy_hide_header`)
+
+// parseCommon parses a class's snippet. It stores the enclosing blocks, and returns the directives for locations.
+func (r snippetReader) parseCommon(text string) (rest crossplane.Directives, err error) {
+	list, err := parseSnippet(text, false, matchEnclosing)
+	if err != nil {
+		return nil, err
+	}
+	inner := map[string]crossplane.Directives{}
+	for _, d := range list {
+		if !isEnclosing(d.Directive) {
+			rest = append(rest, d)
+			continue
+		}
+		if err := checkEnclosing(d); err != nil {
+			return nil, err
+		}
+		inner[d.Directive] = append(inner[d.Directive], d.Block...)
+	}
+	read := func(name string) *block {
+		if len(inner[name]) == 0 {
+			return nil
+		}
+		return r.block(inner[name], inServer, "all paths")
+	}
+	r.in.enclosing = enclosing{http: read("http"), server: read("server")}
+	return rest, nil
+}
+
+// checkEnclosing validates the directives of an enclosing block, which the parser skips.
+func checkEnclosing(outer *crossplane.Directive) error {
+	for _, d := range outer.Block {
+		if !slices.Contains(inheritedDirectives, d.Directive) || d.IsBlock() {
+			return fmt.Errorf("line %d: the block %s can have only directives for response headers, but has %s", d.Line, outer.Directive, d.Directive)
+		}
+		if _, err := parseSnippet(directiveText(d), true); err != nil {
+			return fmt.Errorf("line %d: %s has the wrong number of arguments", d.Line, d.Directive)
+		}
+	}
+	return nil
+}
+
+// outerContexts returns the blocks around a location, from the outermost. As in ingress-nginx, the class's directives
+// for a server follow the server-snippet.
+func (x *run) outerContexts(s state) (list []*block) {
+	class := s.at.ingress.enclosing
+	for _, b := range []*block{class.http, x.server.snippet.then(class.server)} {
+		if b != nil {
+			list = append(list, b)
+		}
+	}
+	return list
+}
+
+// inheritedHeaders counts the changes to response headers that precede those of a location.
+func (x *run) inheritedHeaders(s state) (n int) {
+	for _, b := range x.outerContexts(s) {
+		n += len(b.response)
+	}
+	return n
+}
 
 // leadingDenials returns the denials with which a class's snippet starts, and its response headers, or nil. They stand
 // for settings that ingress-nginx applies to a whole server, so no snippet of an Ingress may skip them.
@@ -43,40 +141,4 @@ func (x *run) denyFirst(s state, next func(state)) {
 		s.blocks = nil
 		next(s)
 	})
-}
-
-// inheritedDirectives lists the directives of a server that can move to its locations.
-var inheritedDirectives = strings.Fields(`add_header default_type expires grpc_hide_header more_clear_headers more_set_headers
-	proxy_cookie_flags proxy_hide_header`)
-
-// serverSnippet converts the key server-snippet, unless it decides which requests reach a backend.
-func (r *configReader) serverSnippet() {
-	const name = "server-snippet"
-	text := r.text(name)
-	if text == "" || strings.EqualFold(text, "false") {
-		return
-	}
-	in := r.try(name, map[string]string{name: text})
-	if in == nil {
-		return
-	}
-	if b := in.settings().snippet; b.restricts() || len(b.statements) > 0 {
-		r.unsupported(name, "only directives that change responses are converted; move the others to the key location-snippet, or to annotations")
-		return
-	}
-	directives, _ := parseSnippet(text, true) // it has been read
-	first := len(r.snippet)
-	for _, d := range directives {
-		if !slices.Contains(inheritedDirectives, d.Directive) {
-			continue
-		}
-		line := d.Directive
-		for _, arg := range d.Args {
-			line += " " + quote(unescape.Replace(arg))
-		}
-		r.snippet = append(r.snippet, line+";")
-	}
-	if len(r.snippet) > first {
-		r.differs(name, "the headers apply only to the paths of Ingresses, and a snippet of an Ingress does not override them")
-	}
 }

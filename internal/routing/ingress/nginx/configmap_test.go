@@ -160,7 +160,7 @@ func TestEachConvertedKeyHasAnEffect(t *testing.T) {
 		"block-user-agents":             {"~bot", `$http_user_agent ~ \"(?:bot)\") { return 403`, nil},
 		"block-cidrs":                   {"192.0.2.1", `"Blocked":["192.0.2.1/32"]`, nil},
 		"location-snippet":              {"deny all;", `"commonSnippet":"deny all;`, nil},
-		"server-snippet":                {"more_clear_headers A;", `"commonSnippet":"more_clear_headers \"A\";`, nil},
+		"server-snippet":                {"more_clear_headers A;", `"commonSnippet":"server {\n  more_clear_headers \"A\";`, nil},
 		"proxy-add-original-uri-header": {"true", "X-Original-URI $request_uri", nil},
 		"compute-full-forwarded-for":    {"true", "X-Forwarded-For $full_x_forwarded_for", forwarded},
 		"use-forwarded-headers":         {"true", `"cidrs":["0.0.0.0/0"]`, nil},

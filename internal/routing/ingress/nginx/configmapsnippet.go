@@ -3,7 +3,10 @@ package nginx
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+
+	crossplane "github.com/nginxinc/nginx-go-crossplane"
 
 	"aether.io/aether/internal/envoy/check"
 	"aether.io/aether/internal/routing/httprule"
@@ -14,6 +17,22 @@ import (
 // quote returns an argument of a directive.
 func quote(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(text) + `"`
+}
+
+// directiveText formats a parsed directive that has no block.
+func directiveText(d *crossplane.Directive) string {
+	words := []string{d.Directive}
+	for _, arg := range d.Args {
+		words = append(words, quote(unescape.Replace(arg)))
+	}
+	return strings.Join(words, " ") + ";"
+}
+
+// enclose moves the directives of the common snippet from an index on into a block.
+func (r *configReader) enclose(name string, first int) {
+	if lines := r.snippet[first:]; len(lines) > 0 {
+		r.snippet = append(r.snippet[:first], name+" {\n  "+strings.Join(lines, "\n  ")+"\n}")
+	}
 }
 
 // add adds directives to the common snippet, if they are supported.
@@ -52,8 +71,11 @@ func (r *configReader) block(name, variable string) {
 	}
 }
 
+const missingHeaders = "the proxy's own answers outside the paths of an Ingress, such as the 404 for an unknown host, can lack the headers"
+
 func (r *configReader) headers() {
 	r.allowedHeaders()
+	first := len(r.snippet)
 	for _, name := range r.list("hide-headers") {
 		if httprule.Manages(strings.ToLower(name), false) {
 			r.report(report.ReasonSettingIgnored, "hide-headers", "the proxy manages the header %s itself", name)
@@ -61,7 +83,12 @@ func (r *configReader) headers() {
 			r.add("hide-headers", "proxy_hide_header "+quote(name)+";")
 		}
 	}
+	firstAdded := len(r.snippet)
 	r.headersFrom("add-headers", r.differs, func(name, value string) string { return "more_set_headers " + quote(name+": "+value) + ";" })
+	if len(r.snippet) > firstAdded {
+		r.differs("add-headers", missingHeaders)
+	}
+	r.enclose("http", first)
 	// A backend may trust a request header because the proxy replaces it.
 	r.headersFrom("proxy-set-headers", r.unsupported, func(name, value string) string { return "proxy_set_header " + quote(name) + " " + quote(value) + ";" })
 	if r.flag("proxy-add-original-uri-header", false) {
@@ -96,4 +123,32 @@ func (r *configReader) locationSnippet() {
 	if text := r.text("location-snippet"); text != "" {
 		r.add("location-snippet", text)
 	}
+}
+
+// serverSnippet converts the key server-snippet, unless it decides which requests reach a backend.
+func (r *configReader) serverSnippet() {
+	const name = "server-snippet"
+	text := r.text(name)
+	if text == "" || strings.EqualFold(text, "false") {
+		return
+	}
+	in := r.try(name, map[string]string{name: text})
+	if in == nil {
+		return
+	}
+	if b := in.settings().snippet; b.restricts() || len(b.statements) > 0 {
+		r.unsupported(name, "only directives that change responses are converted; move the others to the key location-snippet, or to annotations")
+		return
+	}
+	directives, _ := parseSnippet(text, true) // it has been read
+	first := len(r.snippet)
+	for _, d := range directives {
+		if slices.Contains(inheritedDirectives, d.Directive) {
+			r.snippet = append(r.snippet, directiveText(d))
+		}
+	}
+	if len(r.snippet) > first {
+		r.differs(name, missingHeaders)
+	}
+	r.enclose("server", first)
 }

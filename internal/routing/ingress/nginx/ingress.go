@@ -52,6 +52,7 @@ type Ingress struct {
 	intercepts   bool
 	headersFrom  string // the ConfigMap of custom-headers
 	denials      *block // see [leadingDenials]
+	enclosing    enclosing
 	canary       *canary
 
 	passwordNamespace string // that of auth-secret, if it is another

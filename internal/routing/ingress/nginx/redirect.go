@@ -1,12 +1,9 @@
 package nginx
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-
-	"aether.io/aether/internal/routing/report"
 )
 
 // httpsRedirect says when a location redirects plain HTTP.
@@ -36,22 +33,6 @@ func (r *reader) readPaths() {
 	if redirect := r.redirect(); redirect != nil {
 		in.snippet = in.snippet.then(&block{statements: []statement{*redirect}})
 	}
-}
-
-// commonSnippet reads the class's snippet. Its findings belong to the field that selects the class.
-func (r *reader) commonSnippet() *block {
-	first := len(r.in.findings)
-	p := snippetReader{reader: r, at: "spec.ingressClassName"}
-	b := p.read(r.in.class.Spec.CommonSnippet, false)
-	r.in.denials = leadingDenials(b)
-	if b != nil && len(b.statements) > 0 && b.statements[0].kind == returns && b.statements[0].status == 503 { // see [ReadConfigMap]
-		p.note(report.ReasonUnsupportedSetting, b.statements[0].line, "return 503 closes all paths; aetherctl migrate adds it for a restriction that it cannot convert")
-	}
-	for i := range r.in.findings[first:] {
-		f := &r.in.findings[first+i]
-		f.Message = fmt.Sprintf("commonSnippet of IngressParameters %s: %s", r.in.class.Parameters, f.Message)
-	}
-	return b
 }
 
 func (r *reader) redirect() *statement {

@@ -163,10 +163,11 @@ func setOrigin(capture *trafficv1.Redirect, to route.Redirect) {
 
 // contexts returns the blocks whose settings apply, from the outermost.
 func (x *run) contexts(s state) []*block {
-	if x.server.snippet == nil {
+	outer := x.outerContexts(s)
+	if len(outer) == 0 {
 		return s.blocks
 	}
-	return slices.Concat([]*block{x.server.snippet}, s.blocks)
+	return append(outer, s.blocks...)
 }
 
 // responseHeaders returns the changes to a response. status is 0 if the backend decides it.
@@ -190,7 +191,7 @@ func (x *run) responseHeaders(s state, status uint32) route.HeaderChange {
 		c.set("strict-transport-security", constant(hsts))
 	}
 	if s.withCORS && !x.usesCORSFilter(s) {
-		own.response = append(in.cors.responseHeaders(), own.response...)
+		own.response = slices.Insert(own.response, x.inheritedHeaders(s), in.cors.responseHeaders()...)
 	}
 	own.response = append(own.response, s.custom...)
 	for i, h := range slices.Concat(own.response, own.added) {

@@ -20,7 +20,7 @@ const maxSnippet = 64 << 10
 
 // parseSnippet parses the directives of a server or a location, and checks their contexts and numbers of arguments.
 // It reads no file.
-func parseSnippet(text string, ofServer bool) (crossplane.Directives, error) {
+func parseSnippet(text string, ofServer bool, extra ...crossplane.MatchFunc) (crossplane.Directives, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -33,7 +33,7 @@ func parseSnippet(text string, ofServer bool) (crossplane.Directives, error) {
 	}
 	file := strings.Join(contexts, " { ") + " { " + text + "\n" + strings.Repeat("} ", len(contexts))
 	payload, err := crossplane.Parse("snippet", &crossplane.ParseOptions{
-		SingleFile: true, DirectiveSources: []crossplane.MatchFunc{crossplane.MatchOssLatest, crossplane.MatchHeadersMoreLatest},
+		SingleFile: true, DirectiveSources: append([]crossplane.MatchFunc{crossplane.MatchOssLatest, crossplane.MatchHeadersMoreLatest}, extra...),
 		Open: func(string) (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(file)), nil },
 	})
 	if err == nil && len(payload.Errors) > 0 {
@@ -57,7 +57,8 @@ func parseSnippet(text string, ofServer bool) (crossplane.Directives, error) {
 // snippetReader converts the directives of one snippet.
 type snippetReader struct {
 	*reader
-	at string // the snippet's field
+	at      string // the snippet's field
+	ofClass bool
 }
 
 // context is the kind of block that holds a directive.
@@ -71,7 +72,7 @@ const (
 
 // snippet reads an annotation. It returns nil if the text is empty.
 func (r *reader) snippet(name, text string, ofServer bool) *block {
-	return snippetReader{r, r.field(name)}.read(text, ofServer)
+	return snippetReader{reader: r, at: r.field(name)}.read(text, ofServer)
 }
 
 func (r snippetReader) read(text string, ofServer bool) *block {
@@ -83,13 +84,21 @@ func (r snippetReader) read(text string, ofServer bool) *block {
 		in, scope = inServer, "all paths of the host"
 	}
 	b := &block{unsupported: true}
-	if list, err := parseSnippet(text, ofServer); err != nil {
+	list, err := r.parse(text, ofServer)
+	if err != nil {
 		r.note(report.ReasonUnsupportedSetting, 0, "%v, so %s answer 503", err, scope)
 	} else {
 		b = r.block(list, in, scope)
 	}
 	b.text = text
 	return b
+}
+
+func (r snippetReader) parse(text string, ofServer bool) (crossplane.Directives, error) {
+	if r.ofClass {
+		return r.parseCommon(text)
+	}
+	return parseSnippet(text, ofServer)
 }
 
 func (r snippetReader) note(reason string, line int, format string, args ...any) {
