@@ -44,9 +44,10 @@ type DirectoryConfig struct {
 
 // Directory is a source that reads manifests from a directory.
 //
-// Like an API server, it ignores the uid, resourceVersion, generation and creationTimestamp in a
-// manifest. An object's creation time is when it was first recorded in the state directory. Its
-// generation counts the changes outside its metadata.
+// Like an API server, it ignores the uid, resourceVersion and generation in a manifest. An object's
+// creation time is when it was first recorded in the state directory. Only the first load into a state
+// directory without objects obeys creationTimestamp, so no later file displaces a recorded object. An
+// object's generation counts the changes outside its metadata.
 type Directory struct {
 	dir, state, journal, copies, position string
 
@@ -282,6 +283,7 @@ func (f *session) emit(replacements []replaced, now time.Time) []object.Change {
 	for _, r := range replacements {
 		byKey[r.key] = r
 	}
+	importing := !f.synced && len(f.writer.Keys()) == 0
 	for i := range changes {
 		key := changes[i].Key
 		at := f.position.Advance(key.Kind)
@@ -297,7 +299,11 @@ func (f *session) emit(replacements []replaced, now time.Time) []object.Change {
 		if !known {
 			r.Key = key.String()
 		}
-		if r.Update(v.content, now); r != before {
+		r.Update(v.content, now)
+		if importing {
+			r.Created = v.declaredCreation(now)
+		}
+		if r != before {
 			f.writer.SaveRecord(key, r)
 		}
 		changes[i].Object = v.stamped(&r, at)
