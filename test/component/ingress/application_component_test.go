@@ -412,12 +412,14 @@ func (r *rig) expectEdits(t *testing.T, url, header string, want values) {
 func backendRedirects(t *testing.T, r *rig) {
 	redirects := func(from, to string) values { return values{"proxy-redirect-from": from, "proxy-redirect-to": to} }
 	r.apply(t, annotated("inner", redirects("http://inner:8080/", "$scheme://$host/app/")), annotated("scheme", redirects("http://", "https://")),
+		annotated("path-only", redirects("/", "/app/")),
 		annotated("unchanged", redirects("default", "/x")), annotated("pattern", redirects("~^http://(.*)", "https://$1")))
 	r.expectEdits(t, "https://inner.test/", "location", values{"http://inner:8080/a%20b?c": "https://inner.test/app/a%20b?c", "http://other/?u=http://inner:8080/": "http://other/?u=http://inner:8080/"})
 	r.expectEdits(t, "http://scheme.test/", "refresh", values{"5; URL=http://scheme.test/": "5; URL=https://scheme.test/", "5": "5"})
 	r.expectEdits(t, "http://unchanged.test/", "location", values{"default": "default"})
 	r.expectEdits(t, "http://pattern.test/", "location", values{"http://x/": "http://x/"})
 	r.expectIdentical(t, "inner", "scheme", "unchanged")
+	r.expectCause(t, "path-only", "BehaviorDiffers metadata.annotations[proxy-redirect-to]")
 	r.expectCause(t, "pattern", "BehaviorDiffers metadata.annotations[proxy-redirect-from]")
 }
 

@@ -55,7 +55,7 @@ func (r *reader) otherPrefixes() {
 	for _, full := range key.Sorted(r.in.object.Annotations, strings.Compare) {
 		prefix, name, _ := strings.Cut(full, "/")
 		usual := prefix == DefaultPrefix || prefix == "ingress.kubernetes.io"
-		if _, both := r.values[name]; usual && !both && isAnnotation(name) {
+		if _, both := r.in.object.Annotations[r.in.prefix()+name]; usual && !both && isAnnotation(name) {
 			p := condition.Problemf(report.ReasonSettingIgnored, "the annotation is ignored, because the class reads the prefix %s; correct it, or set annotationPrefix in IngressParameters %s", r.in.prefix(), r.in.class.Parameters)
 			r.in.findings = append(r.in.findings, p.At("%s", expansion.AnnotationField(full)))
 		}

@@ -27,10 +27,11 @@ func appliedAnnotations() []settingGroup {
 		group(Converted, `upstream-vhost`, "replaces the header Host").testedBy("serviceVariables"),
 		group(Converted, `proxy-next-upstream proxy-next-upstream-tries`, "selects the statuses and methods to retry, and the number of attempts").testedBy("nextUpstream"),
 		group(Converted, `upstream-hash-by`, "selects the endpoint by one variable").testedBy("balancing"),
-		group(Converted, `affinity session-cookie-name session-cookie-path session-cookie-domain session-cookie-expires session-cookie-secure
+		group(Converted, `affinity session-cookie-name session-cookie-path session-cookie-domain session-cookie-secure
 			session-cookie-samesite`,
 			"keeps a client on its endpoint with a cookie").testedBy("stickyCookies"),
 		group(Converted, `session-cookie-max-age`, "keeps a client on its endpoint with a cookie").testedBy("TestBackends"),
+		group(Converted, `session-cookie-expires`, "becomes Max-Age, with a finding, unless session-cookie-max-age is set").testedBy("stickyCookies"),
 		group(Converted, `proxy-redirect-from proxy-redirect-to`, "edits redirects, with literal text and fixed variables").testedBy("backendRedirects"),
 		group(Converted, `proxy-cookie-path proxy-cookie-domain`, "edits cookies, with literal text and fixed variables").testedBy("backendCookies"),
 		group(Converted, `whitelist-source-range allowlist-source-range denylist-source-range`,

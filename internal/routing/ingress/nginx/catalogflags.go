@@ -42,6 +42,8 @@ func controllerFlags() []settingGroup {
 			"a Gateway sends requests to the endpoints of all zones"),
 		group(Differs, `health-check-path=/healthz healthz-port=10254 healthz-host`,
 			"the proxies answer only /healthz, on the ports of the Gateway; change the load balancer's probe if it uses another endpoint"),
+		group(Differs, `deep-inspect=true`,
+			"an Ingress with a path such as /etc/passwd is served whatever the value, and gets a finding"),
 		group(Differs, `default-server-port=8181`,
 			"no port leads directly to the default backend"),
 		group(Differs, `shutdown-grace-period=0`,
@@ -57,7 +59,7 @@ func controllerFlags() []settingGroup {
 			"concerns how the controller reloads nginx"),
 		group(Unnoticed, `validating-webhook validating-webhook-certificate validating-webhook-key disable-full-test=false`,
 			"concerns the admission webhook, which handles no traffic"),
-		group(Unnoticed, `enable-annotation-validation=true deep-inspect=true`,
+		group(Unnoticed, `enable-annotation-validation=true`,
 			"guards the configuration file of nginx, and Aether writes no such file"),
 		group(Unnoticed, `enable-metrics=false metrics-per-host=true metrics-per-undefined-host=false report-status-classes=false time-buckets
 			length-buckets size-buckets bucket-factor max-buckets exclude-socket-metrics monitor-max-batch-size`,

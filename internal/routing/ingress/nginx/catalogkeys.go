@@ -29,7 +29,7 @@ func appliedKeys() []settingGroup {
 			"becomes a field of clients in the GatewayParameters").testedBy(test),
 		group(Converted, `proxy-connect-timeout upstream-keepalive-timeout`,
 			"becomes a field of backends in the GatewayParameters").testedBy(test),
-		group(Converted, `enable-brotli brotli-min-length brotli-types use-gzip gzip-min-length gzip-types`,
+		group(Converted, `brotli-min-length brotli-types gzip-min-length gzip-types`,
 			"becomes a TrafficPolicy for the Gateway").testedBy(test),
 		group(Converted, `global-auth-url global-auth-method global-auth-response-headers global-auth-signin global-auth-signin-redirect-param
 			global-auth-snippet global-auth-request-redirect`,
@@ -37,6 +37,8 @@ func appliedKeys() []settingGroup {
 		group(Converted, `no-auth-locations no-tls-redirect-locations`, "becomes noAuthPaths or noTLSRedirectPaths in the IngressParameters").testedBy(test),
 		group(Converted, `block-cidrs`, "becomes a binding AuthPolicy for the Gateway").testedBy(test),
 
+		group(Partial, `enable-brotli=false use-gzip=false`,
+			"the key becomes a TrafficPolicy for the Gateway, which also compresses statuses other than 200, 403 and 404").testedBy(test),
 		group(Partial, `disable-access-log=false disable-http-access-log=false`,
 			"the key becomes a default for enable-access-log, so it covers only the paths of Ingresses; a MeshConfig decides about other requests").testedBy(test),
 		group(Partial, `allowlist-source-range upstream-hash-by`,

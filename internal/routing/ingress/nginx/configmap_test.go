@@ -34,6 +34,7 @@ func TestConfigMapReportsKeysThatAreNotConverted(t *testing.T) {
 		{"client-header-timeout", "120", report.ReasonBehaviorDiffers},
 		{"proxy-connect-timeout", "600", report.ReasonBehaviorDiffers},
 		{"upstream-keepalive-timeout", "0", report.ReasonBehaviorDiffers},
+		{"use-gzip", "true", report.ReasonBehaviorDiffers},
 		{"worker-colour", "red", report.ReasonBehaviorDiffers},
 		{"hsts", "maybe", report.ReasonBehaviorDiffers},
 		{"keep-alive", "long", report.ReasonBehaviorDiffers},
@@ -64,6 +65,18 @@ func TestConfigMapReportsKeysThatAreNotConverted(t *testing.T) {
 		}
 		if closed := strings.HasPrefix(s.Ingress.CommonSnippet, "return 503;"); got != c[2] || closed != (got == report.ReasonUnsupportedSetting) {
 			t.Errorf("%s: %s: got %+v and the snippet %q, want the reason %q", c[0], c[1], s.Findings, s.Ingress.CommonSnippet, c[2])
+		}
+	}
+}
+
+func TestKeysForLoadBalancersReportDifferences(t *testing.T) {
+	for name, data := range map[string]map[string]string{
+		"proxy-real-ip-cidr":         {"use-proxy-protocol": "true"},
+		"compute-full-forwarded-for": {"use-forwarded-headers": "true", "compute-full-forwarded-for": "true"},
+	} {
+		data["proxy-real-ip-cidr"] = "10.0.0.0/8"
+		if got := ReadConfigMap(data, nil).Findings; len(got) != 1 || got[0].Field != "data["+name+"]" {
+			t.Errorf("got %v, want one finding for %s", got, name)
 		}
 	}
 }
@@ -179,11 +192,11 @@ func TestEachConvertedKeyHasAnEffect(t *testing.T) {
 		"proxy-connect-timeout":         {"7", `"connectTimeoutMilliseconds":7000`, nil},
 		"upstream-keepalive-timeout":    {"5", `"backends":{"idleTimeoutSeconds":5}`, nil},
 		"enable-brotli":                 {"true", `["Brotli"]`, nil},
-		"use-gzip":                      {"true", `["Gzip"]`, nil},
+		"use-gzip":                      {"true", `["Gzip"],"contentTypes":["application/atom+xml",`, nil},
 		"brotli-min-length":             {"50", `"minBytes":50`, compressed},
 		"gzip-min-length":               {"50", `"minBytes":50`, compressed},
-		"brotli-types":                  {"text/css", `["text/css","text/html"]`, compressed},
-		"gzip-types":                    {"text/css", `["text/css","text/html"]`, compressed},
+		"brotli-types":                  {"text/css", `["text/css","text/html"]`, keys{"enable-brotli": "true"}},
+		"gzip-types":                    {"text/css", `["text/css","text/html"]`, keys{"use-gzip": "true"}},
 
 		"proxy-next-upstream-tries": {"2", `"proxy-next-upstream-tries":"2"`, nil},
 		"retry-non-idempotent":      {"true", `"error timeout non_idempotent"`, nil},

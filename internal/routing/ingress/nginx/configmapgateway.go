@@ -19,6 +19,9 @@ func (r *configReader) proxies() {
 	if r.flag("use-proxy-protocol", false) {
 		r.clients.ProxyProtocol = &configv1.ProxyProtocol{Mode: new(configv1.ProxyProtocolRequire), TrustedCIDRs: ranges, UseDestinationPort: new(true)}
 		realIP = false // the PROXY header supplies the address
+		if len(ranges) > 0 && !slices.Contains(ranges, "0.0.0.0/0") {
+			r.differs(rangesKey, "connections from other peers are closed, whereas ingress-nginx only ignores the address in their PROXY header; list all load balancers and nodes")
+		}
 	}
 	if !forwarded && !realIP {
 		return
@@ -33,6 +36,7 @@ func (r *configReader) proxies() {
 	}
 	if full && forwarded {
 		r.add("compute-full-forwarded-for", "proxy_set_header X-Forwarded-For $full_x_forwarded_for;")
+		r.differs("compute-full-forwarded-for", "the peer's address follows a comma without a space in X-Forwarded-For")
 	}
 }
 
@@ -88,13 +92,21 @@ func (r *configReader) kibibytes(name string) uint64 {
 	return total >> 10
 }
 
+// compressedTypes is the default of gzip-types. That of brotli-types has one more.
+const compressedTypes = `application/atom+xml application/javascript application/json application/rss+xml application/vnd.ms-fontobject
+	application/x-font-ttf application/x-javascript application/x-web-app-manifest+json application/xhtml+xml application/xml
+	font/opentype image/svg+xml image/x-icon text/css text/javascript text/plain text/x-component`
+
 func (r *configReader) compression() {
 	c, anyType := &trafficv1.Compression{}, false
 	for _, coding := range []struct {
-		enable, prefix string
-		algorithm      trafficv1.CompressionAlgorithm
-	}{{"enable-brotli", "brotli", trafficv1.CompressionBrotli}, {"use-gzip", "gzip", trafficv1.CompressionGzip}} {
-		types, length := strings.Fields(strings.ToLower(r.text(coding.prefix+"-types"))), r.text(coding.prefix+"-min-length")
+		enable, prefix, types string
+		algorithm             trafficv1.CompressionAlgorithm
+	}{
+		{"enable-brotli", "brotli", compressedTypes + " application/xml+rss", trafficv1.CompressionBrotli},
+		{"use-gzip", "gzip", compressedTypes, trafficv1.CompressionGzip},
+	} {
+		types, length := strings.Fields(strings.ToLower(cmp.Or(r.text(coding.prefix+"-types"), coding.types))), r.text(coding.prefix+"-min-length")
 		if !r.flag(coding.enable, false) {
 			continue
 		}

@@ -104,6 +104,10 @@ func (x *run) responseEdits(s state) *traffic.Edits {
 		Redirect: resolve("proxy-redirect-from", in.edits.redirect), CookiePath: resolve("proxy-cookie-path", in.edits.cookiePath),
 		CookieDomain: resolve("proxy-cookie-domain", in.edits.cookieDomain), CookieFlags: flags,
 	}
+	if strings.HasPrefix(e.Redirect.To, "/") && !in.relative {
+		x.note(finding(report.ReasonBehaviorDiffers, x.fieldOf(s, in.field("proxy-redirect-to")), 0,
+			"the edited Location has no scheme and host; if a client needs them, start the text with $scheme://$host"))
+	}
 	if c := in.traffic.SessionCookie; c != nil {
 		e.Session = string(ptr.Deref(c.Name, ""))
 	}

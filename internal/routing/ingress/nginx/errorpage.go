@@ -20,6 +20,13 @@ func (r *reader) intercepts() bool {
 	return turnsOn(r.values) || turnsOn(r.in.class.Spec.DefaultAnnotations)
 }
 
+// checkSignInPages reports that the 401 of a backend starts no sign-in. In nginx, auth-signin is an error page too.
+func (r *reader) checkSignInPages() {
+	if r.in.intercepts && r.text("auth-url") != "" && r.text("auth-signin") != "" {
+		r.differs("auth-signin", "only the check's 401 leads to the sign-in; with custom-http-errors, ingress-nginx also redirects the backend's 401")
+	}
+}
+
 // objectHeaders returns the headers that name the Ingress and the Service of a location to the Service of its pages.
 func (x *run) objectHeaders(s state) map[string]string {
 	names := map[string]string{"x-namespace": s.at.ingress.object.Namespace, "x-ingress-name": s.at.ingress.object.Name}

@@ -77,6 +77,7 @@ func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Pro
 	in.clusterIP = r.serviceUpstream()
 	in.canary = r.canary() // first, because it takes any denial for an invalid canary
 	r.dropForbidden()
+	r.checkInspection()
 	if in.canary != nil {
 		r.ignoreOnCanary()
 		in.denied = in.denied || !blocked.IsZero()
@@ -86,6 +87,7 @@ func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Pro
 	r.readAccess()
 	r.readTraffic()
 	in.intercepts, in.headersFrom = r.intercepts(), r.headersFrom()
+	r.checkSignInPages()
 	r.readHost()
 	r.checkAnnotations()
 	if !blocked.IsZero() {

@@ -2,6 +2,7 @@ package nginx
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -109,6 +110,21 @@ func (r *reader) dropForbidden() {
 			r.report(report.ReasonSettingIgnored, name, "the snippet has no effect, because allowSnippets is false in IngressParameters %s", class.Parameters)
 		}
 		delete(r.values, name)
+	}
+}
+
+// inspected matches the paths that fail the deep inspection of ingress-nginx.
+var inspected = regexp.MustCompile(`(?s)(?:alias|root).*;|_by_lua|/var/run/secrets|/etc/(?:group|ingress-controller|nginx|passwd|shadow)`)
+
+// checkInspection reports the paths for which ingress-nginx does not serve an Ingress.
+func (r *reader) checkInspection() {
+	for i, rule := range r.in.object.Spec.Rules {
+		for j, path := range ptr.Deref(rule.HTTP, networkingv1.HTTPIngressRuleValue{}).Paths {
+			if text := inspected.FindString(path.Path); text != "" {
+				p := condition.Problemf(report.ReasonBehaviorDiffers, "the Ingress is served, although --deep-inspect makes ingress-nginx ignore it because of %q; delete it if it is unused", text)
+				r.in.findings = append(r.in.findings, p.At("spec.rules[%d].http.paths[%d].path", i, j))
+			}
+		}
 	}
 }
 

@@ -154,6 +154,9 @@ func (r *reader) affinity() *trafficv1.SessionCookie {
 	if lifetime := r.duration("session-cookie-max-age", r.duration("session-cookie-expires", 0)); lifetime >= time.Second {
 		c.MaxAgeSeconds = new(int32(lifetime / time.Second))
 	}
+	if c.MaxAgeSeconds != nil && r.text("session-cookie-max-age") == "" { // clients ignore Expires beside Max-Age
+		r.differs("session-cookie-expires", "the cookie has Max-Age instead of Expires, with the same lifetime; use session-cookie-max-age")
+	}
 	for _, mode := range []string{"Lax", "Strict", "None"} {
 		if strings.EqualFold(mode, r.text("session-cookie-samesite")) {
 			c.SameSite = &mode
