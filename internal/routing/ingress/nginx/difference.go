@@ -19,22 +19,22 @@ func GeneralDifferences() []Difference {
 func requestDifferences() []Difference {
 	return []Difference{
 		{
-			"Denials by the proxy during an upload, and early answers to streamed bodies", "reach the client",
-			"a client that does not read while it sends can get a reset instead", "http.md#responses-during-an-upload",
+			"Answers before the end of an upload", "usually reach the client",
+			"can become a reset or an error, if the client does not read while it sends or the backend closes the connection", "http.md#responses-during-an-upload",
 		},
-		{
-			"A backend that answers, and closes the connection without reading a body above 64 KiB", "the answer usually arrives",
-			"the client often gets an error instead", "http.md#responses-during-an-upload",
-		},
+		{"A body above the limit that also fails a check", "413", "can get the check's denial", ""},
 		{"Bodies of gRPC-Web calls", "buffered", "streamed", "trafficpolicy.md#request-buffering"},
 		{"A request with both a body and an allowed `Upgrade`", "forwarded whole", "the body waits until the backend accepts the upgrade", "backends.md#protocols"},
-		{"Many headers", "limited only by size", "at most 500, and each cookie counts over HTTP/2", "http.md#header-size"},
-		{"Case of response header names", "kept over HTTP/1.1", "lower case", ""},
-		{"`QUERY` without `Content-Type`", "forwarded", "400", ""},
+		{"Limits for headers", "8 KiB for the URL and for each header", "60 KiB in total and 500 headers, and each cookie counts over HTTP/2", "http.md#header-size"},
+		{"A generated `X-Request-ID`", "32 hexadecimal digits", "a UUID with hyphens", ""},
+		{"`#` or unescaped non-ASCII characters in an HTTP/1.1 URL, and `QUERY` without `Content-Type`", "forwarded", "400", ""},
 		{"Upgrades other than WebSocket", "forwarded", "removed, unless the Gateway has `clients.allowAnyUpgrade`, which `migrate` sets; h2c and TLS are always removed", "http.md#upgrades"},
 		{"Client timeouts", "60 s for headers, and 75 s between requests", "10 s for headers, and 1 hour between requests", "http.md#timeouts-and-connection-limits"},
-		{"Unescaped non-ASCII characters in a query", "forwarded", "400 over HTTP/1.1", ""},
-		{"Spelling of paths", "forwarded as sent", "dot segments are resolved and some characters are escaped, which breaks signed URLs", "http.md#request-normalization"},
+		{"`TRACE`, an invalid escape such as `%zz`, and a header name with a dot", "405, 400, and the header is dropped", "forwarded", ""},
+		{
+			"Spelling of paths, also in `$request_uri`", "as sent",
+			"dot segments are resolved, backslashes become slashes and some characters are escaped, which breaks signed URLs", "http.md#request-normalization",
+		},
 		{
 			"Other spellings of a protected path, such as `/ADMIN` or `/admin;x`", "served by another path",
 			"404, because a backend could take them for the protected path", "authpolicy.md#other-spellings-of-a-path",
@@ -54,8 +54,10 @@ func requestDifferences() []Difference {
 func backendDifferences() []Difference {
 	return []Difference{
 		{"Balancing", "round robin", "least request unless `load-balance` is `round_robin`, and failing endpoints are ejected", "backends.md#endpoint-ejection"},
-		{"Default connect timeout and retries", "5 s, and three attempts", "1.5 s, and six attempts", "backends.md#retries"},
-		{"Retries after the read timeout, or with a body above 1 MiB", "possible", "none, and the read timeout also covers connecting", "backends.md#retries"},
+		{
+			"Default connect timeout and retries", "5 s, and three attempts",
+			"1.5 s within the read timeout, and six attempts; no retry after the read timeout, or with a body above 1 MiB", "backends.md#retries",
+		},
 		{"Read and send timeouts", "separate", "the longer one applies in both directions", ""},
 		{"An HTTP/2 backend that stops reading its whole connection", "has the time of `proxy-send-timeout`", "fails after the TCP keepalive time", "backends.md#limits"},
 		{"`appProtocol` of a Service port", "ignored", "selects the protocol, except for upgrades, with `proxy-http-version`, or if `backend-protocol` asks for gRPC", "ingress-nginx.md#backends"},
@@ -63,18 +65,22 @@ func backendDifferences() []Difference {
 			"`proxy-ssl-secret`", "also applies to the host's other Ingresses, accepts a common name, and limits the chain's length",
 			"applies to its own Ingress, needs a DNS name in the certificate, and accepts longer chains", "ingress-nginx.md#backends",
 		},
-		{"Copies with a body for an external mirror", "always sent", "dropped while the proxy first resolves the host", "ingress-nginx.md#mirrors"},
-		{"Headers of a mirrored request", "those of the client", "those that the backend gets, and the `Host` of an external mirror has its port", "ingress-nginx.md#mirrors"},
+		{
+			"Mirrored requests", "have the client's headers",
+			"have the backend's headers; an external mirror gets its port in `Host`, and no copies with a body until its name is resolved", "ingress-nginx.md#mirrors",
+		},
 	}
 }
 
 func responseDifferences() []Difference {
 	return []Difference{
-		{"The backend's `Server` header", "removed", "reaches the client", ""},
+		{"The backend's headers", "names keep their case over HTTP/1.1, and `Server` is removed", "names are in lower case, and `Server` reaches the client", ""},
 		{"`X-Accel-Redirect` and the other `X-Accel-` headers", "obeyed and removed", "the client gets the backend's response as it is", ""},
 		{"A 204 with a length above 0, or with chunked encoding", "forwarded", "502", ""},
-		{"Bodies of the proxy's own responses", "HTML", "empty or plain text, and a denial on a path without a backend lacks the snippets' headers", ""},
-		{"The 401 of a password check", "has neither", "can have `Cache-Control: no-store` and `X-Content-Type-Options: nosniff`", ""},
+		{
+			"The proxy's own responses", "HTML",
+			"empty or plain text; a 401 can have `no-store` and `nosniff`, and a denial on a path without a backend lacks the snippets' headers", "",
+		},
 		{
 			"Pages of `custom-http-errors`", "requested with the client's method and headers, and sent without the location's headers",
 			"requested with `GET` and without credentials, limited to 2 s and 256 KiB, and sent with the location's headers", "ingress-nginx.md#error-pages",
@@ -94,9 +100,14 @@ func settingDifferences() []Difference {
 			"Affinity cookies", "hold a hash, and sessions can move to new endpoints",
 			"hold the endpoint's address, so sessions move once at the switch; they have `SameSite=Lax` by default, and `Secure` over HTTPS", "sessions.md",
 		},
-		{"Balancing and affinity of a canary", "its own annotations apply", "those of the main Ingress apply", ""},
-		{"Rewritten paths", "decoded, with merged slashes, and a group is escaped in the query", "a group keeps the client's spelling", ""},
-		{"`$request_uri`", "the client's spelling", "normalized, and in a response header it is the path after rewrites", "http.md#request-normalization"},
+		{
+			"Balancing and affinity of a canary", "its own annotations apply, and one cookie keeps a client on it",
+			"those of the main Ingress apply, and the client must also return the cookie `NAME-backend`", "sessions.md",
+		},
+		{
+			"Rewritten paths", "decoded, with merged slashes, and a group is escaped in the query",
+			"a group keeps the client's spelling, and `$request_uri` in a response header is the new path", "",
+		},
 		{"A snippet's prefix location on a host with regular expressions", "hidden by the path `/`", "applies", ""},
 		{"A snippet's directives for buffers, connections and retries", "apply", "reported as having no effect, which does not change the verdict", ""},
 		{"Metrics", "`nginx_ingress_controller_*`", "other names, so rewrite your alerts and dashboards", "metrics.md"},
