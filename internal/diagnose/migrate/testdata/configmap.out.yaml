@@ -15,9 +15,13 @@
 # info: deleting an Ingress can end the regular expression matching and the HTTPS redirect of the other Ingresses of its host
 
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Deployment or DaemonSet is not in the input, so its flags are unknown, such as the default certificate and the watched namespaces
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[add-headers]: the proxy's own answers outside the paths of an Ingress, such as the 404 for an unknown host, can lack the headers
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[compute-full-forwarded-for]: the peer's address follows a comma without a space in X-Forwarded-For
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[enable-brotli]: the key becomes a TrafficPolicy for the Gateway, which also compresses statuses other than 200, 403 and 404
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[enable-ocsp]: the key is not converted: OCSP responses are not stapled
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[log-format-escape-json]: the key is not converted: a MeshConfig configures logs and traces
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[proxy-body-size]: by default, chunked request bodies and those above 1024 KiB are streamed; if the backend needs a Content-Length, as Django does, set a limit within backends.requestBufferKiB of the GatewayParameters; otherwise set proxy-request-buffering to off
+# warning: ConfigMap/ingress-nginx/ingress-nginx-controller: data[use-gzip]: the key becomes a TrafficPolicy for the Gateway, which also compresses statuses other than 200, 403 and 404
 # info: ConfigMap/ingress-nginx/ingress-nginx-controller: data[worker-processes]: the key is not converted, because it concerns how nginx schedules its work
 # warning: ConfigMap/ingress-nginx/ingress-nginx-controller: the controller's Service is not in the input, so it is unknown whether its address is internal or has source ranges
 
@@ -92,6 +96,26 @@ spec:
     algorithms:
     - Brotli
     - Gzip
+    contentTypes:
+    - application/atom+xml
+    - application/javascript
+    - application/json
+    - application/rss+xml
+    - application/vnd.ms-fontobject
+    - application/x-font-ttf
+    - application/x-javascript
+    - application/x-web-app-manifest+json
+    - application/xhtml+xml
+    - application/xml
+    - application/xml+rss
+    - font/opentype
+    - image/svg+xml
+    - image/x-icon
+    - text/css
+    - text/html
+    - text/javascript
+    - text/plain
+    - text/x-component
   merge: true
   targetRefs:
   - group: gateway.networking.k8s.io
@@ -127,8 +151,10 @@ spec:
   commonSnippet: |
     if ($http_user_agent ~ "(?i:bot)|(?i:^curl/7\\.1$)") { return 403; }
     proxy_set_header X-Forwarded-For $full_x_forwarded_for;
-    proxy_hide_header "X-Powered-By";
-    more_set_headers "X-Served-By: edge";
+    http {
+      proxy_hide_header "X-Powered-By";
+      more_set_headers "X-Served-By: edge";
+    }
   defaultAnnotations:
     proxy-body-size: "0"
   dialect: IngressNginx
