@@ -98,7 +98,7 @@ func settingDifferences() []Difference {
 		{"The check of `global-auth-url`", "a denial has only its status, and a failure gives 500", "the client gets the service's denial, and a failure gives 503", ""},
 		{
 			"Affinity cookies", "hold a hash, and sessions can move to new endpoints",
-			"hold the endpoint's address, so sessions move once at the switch; they have `SameSite=Lax` by default, and `Secure` over HTTPS", "sessions.md",
+			"hold the endpoint's address, so sessions move once at the switch; they have `Max-Age` instead of `Expires`, `SameSite=Lax` by default, and `Secure` over HTTPS", "sessions.md",
 		},
 		{
 			"Balancing and affinity of a canary", "its own annotations apply, and one cookie keeps a client on it",
