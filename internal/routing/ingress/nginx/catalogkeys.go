@@ -15,11 +15,12 @@ func appliedKeys() []settingGroup {
 		group(Partial, `retry-non-idempotent=false`, "an Ingress with its own proxy-next-upstream must list non_idempotent there").testedBy(test),
 		group(Converted, `hsts hsts-include-subdomains hsts-max-age hsts-preload`,
 			"becomes strictTransportSecurity").testedBy(test),
-		group(Converted, `add-headers block-referers block-user-agents compute-full-forwarded-for hide-headers location-snippet
+		group(Converted, `add-headers hide-headers`, "becomes the block http of commonSnippet; add-headers gives a warning about unknown hosts").testedBy(test),
+		group(Converted, `block-referers block-user-agents compute-full-forwarded-for location-snippet
 			proxy-add-original-uri-header proxy-set-headers`,
 			"becomes a part of commonSnippet").testedBy(test),
 		group(Converted, `server-snippet`,
-			"directives for responses become a part of commonSnippet, with a warning; those that can restrict access are unsupported").testedBy(test),
+			"directives for responses become the block server of commonSnippet, with a warning; those that can restrict access are unsupported").testedBy(test),
 		group(Converted, `global-allowed-response-headers`, "becomes allowedResponseHeaders").testedBy(test),
 		group(Converted, `enable-real-ip forwarded-for-header proxy-real-ip-cidr use-forwarded-headers`,
 			"becomes clients.trustedProxies in the GatewayParameters").testedBy(test),
@@ -28,7 +29,7 @@ func appliedKeys() []settingGroup {
 			"becomes a field of clients in the GatewayParameters").testedBy(test),
 		group(Converted, `proxy-connect-timeout upstream-keepalive-timeout`,
 			"becomes a field of backends in the GatewayParameters").testedBy(test),
-		group(Converted, `enable-brotli brotli-min-length brotli-types use-gzip gzip-min-length gzip-types`,
+		group(Converted, `brotli-min-length brotli-types gzip-min-length gzip-types`,
 			"becomes a TrafficPolicy for the Gateway").testedBy(test),
 		group(Converted, `global-auth-url global-auth-method global-auth-response-headers global-auth-signin global-auth-signin-redirect-param
 			global-auth-snippet global-auth-request-redirect`,
@@ -36,6 +37,8 @@ func appliedKeys() []settingGroup {
 		group(Converted, `no-auth-locations no-tls-redirect-locations`, "becomes noAuthPaths or noTLSRedirectPaths in the IngressParameters").testedBy(test),
 		group(Converted, `block-cidrs`, "becomes a binding AuthPolicy for the Gateway").testedBy(test),
 
+		group(Partial, `enable-brotli=false use-gzip=false`,
+			"the key becomes a TrafficPolicy for the Gateway, which also compresses statuses other than 200, 403 and 404").testedBy(test),
 		group(Partial, `disable-access-log=false disable-http-access-log=false`,
 			"the key becomes a default for enable-access-log, so it covers only the paths of Ingresses; a MeshConfig decides about other requests").testedBy(test),
 		group(Partial, `allowlist-source-range upstream-hash-by`,
