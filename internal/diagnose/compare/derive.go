@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/diagnose/analyze"
@@ -28,7 +27,7 @@ type Selection struct {
 
 // ValidHost reports whether a text is a DNS name in lower case, with an optional leading "*.".
 func ValidHost(text string) bool {
-	return len(validation.IsDNS1123Subdomain(strings.TrimPrefix(text, "*."))) == 0
+	return text != hostname.Any && hostname.Valid(text)
 }
 
 // deriver turns objects into a plan.

@@ -8,12 +8,12 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
 
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/ingress"
 )
@@ -29,10 +29,7 @@ func annotationsOf(o *networkingv1.Ingress) annotations {
 	return a
 }
 
-func (a annotations) enabled(name string) bool {
-	on, err := strconv.ParseBool(a[name])
-	return err == nil && on
-}
+func (a annotations) enabled(name string) bool { return ingressnginx.IsTrue(a[name]) }
 
 // regexHosts returns the hosts on which ingress-nginx reads the paths of all Ingresses as regular expressions.
 func regexHosts(documents []analyze.Document) map[string]bool {

@@ -2,9 +2,8 @@ package compare
 
 import (
 	"regexp"
-	"strings"
-	"unicode"
 
+	"aether.io/aether/internal/diagnose/escape"
 	"aether.io/aether/internal/model/abridge"
 )
 
@@ -27,12 +26,5 @@ func redact(text string) string {
 	return printable(text)
 }
 
-// printable shortens a text and replaces its control characters. JSON encoding escapes only some of them.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return unicode.ReplacementChar
-	}, abridge.Text(text, maxTextBytes))
-}
+// printable escapes the control characters of a text, and shortens it. JSON encoding escapes only some of them.
+func printable(text string) string { return abridge.Text(escape.Text(text), maxTextBytes) }

@@ -71,20 +71,24 @@ func (x *ingressCheck) namespace() {
 	}
 }
 
-func isTrue(text string) bool {
+// IsTrue reports whether ingress-nginx reads the value of an annotation as true.
+func IsTrue(text string) bool {
 	on, err := strconv.ParseBool(text)
 	return err == nil && on
 }
+
+// AllowsExternalNames reports whether the controller forwards to ExternalName Services.
+func (c *Controller) AllowsExternalNames() bool { return !c.enabled("disable-svc-external-name") }
 
 // features reports the use of features that a flag turns off.
 func (x *ingressCheck) features() {
 	if x.c.enabled("disable-catch-all") && x.o.Spec.DefaultBackend != nil {
 		x.ignored("spec.defaultBackend", "--disable-catch-all")
 	}
-	if value, field := x.annotation("ssl-passthrough"); isTrue(value) && !x.c.enabled("enable-ssl-passthrough") {
+	if value, field := x.annotation("ssl-passthrough"); IsTrue(value) && !x.c.enabled("enable-ssl-passthrough") {
 		x.report(Exposes, field, "%s lacks --enable-ssl-passthrough, but Aether would pass connections through; remove the annotation", x.c.Key())
 	}
-	if !x.c.enabled("disable-svc-external-name") {
+	if x.c.AllowsExternalNames() {
 		return
 	}
 	x.externalName(x.o.Spec.DefaultBackend, "spec.defaultBackend")

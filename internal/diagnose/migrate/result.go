@@ -4,13 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
 
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
+	"aether.io/aether/internal/diagnose/escape"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -70,22 +69,9 @@ func (s Section) Lines() ([]string, error) {
 		lines = append(lines, "  "+strings.TrimSuffix(line, "\n"))
 	}
 	for i := range lines {
-		lines[i] = printable(lines[i])
+		lines[i] = escape.Text(lines[i])
 	}
 	return lines, err
-}
-
-// printable escapes the characters that could end a comment or control a terminal.
-func printable(text string) string {
-	var b strings.Builder
-	for _, c := range text {
-		if unicode.IsPrint(c) && c != unicode.ReplacementChar {
-			b.WriteRune(c)
-		} else {
-			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(c), "'"))
-		}
-	}
-	return b.String()
 }
 
 // YAML returns the objects, each section below its notes.
