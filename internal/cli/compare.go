@@ -41,7 +41,8 @@ TLS server name. The command follows no redirect and uses no HTTP proxy.
 
 Requests are derived from Ingresses and HTTPRoutes, which are loaded as in "aetherctl analyze", or
 are read from --urls. They reach your applications, so review them with --dry-run. A request that
-differs is sent twice, to recognize random values. Ctrl-C prints the results so far.
+differs is sent twice, to recognize random values. After a 429 or 503, it is repeated at the end,
+while no other request is in progress. Ctrl-C prints the results so far.
 
 Exit status: 1 if a result is different or unknown (see --fail-on), 2 if the command could not run,
 was interrupted or could compare nothing, otherwise 0.`

@@ -49,15 +49,29 @@ func Run(ctx context.Context, c Config, plan *compare.Plan) compare.Report {
 	periodically := rate.Sometimes{Interval: progressInterval} // it also serializes the writes
 	periodically.Do(func() { fmt.Fprintf(progress, "comparing %s\n", total) })
 	var done atomic.Int64
-	results := slice.ParallelMap(plan.Requests, maxInFlight, func(r compare.Request) compare.Result {
-		result, err := p.compare(ctx, r)
+	finish := func(r compare.Request, result compare.Result, err error) compare.Result {
 		if err != nil {
 			return compare.Result{Request: r, Verdict: compare.Unknown, Message: "the comparison was interrupted"}
 		}
 		done.Add(1)
 		periodically.Do(func() { fmt.Fprintf(progress, "compared %d of %s\n", done.Load(), total) })
 		return result
+	}
+	attempts := slice.ParallelMap(plan.Requests, maxInFlight, func(r compare.Request) attempt {
+		a, err := p.compare(ctx, r)
+		if !a.limited {
+			a.result = finish(r, a.result, err)
+		}
+		return a
 	})
+	results := make([]compare.Result, len(attempts))
+	for i, a := range attempts {
+		results[i] = a.result
+		if a.limited {
+			result, err := p.repeatAlone(ctx, plan.Requests[i])
+			results[i] = finish(plan.Requests[i], result, err)
+		}
+	}
 	report := compare.NewReport(results, plan.Gaps)
 	report.Interrupted = int(done.Load()) < len(results)
 	return report
@@ -67,21 +81,37 @@ func (c Config) client(a Address) client {
 	return client{address: a, limiter: rate.NewLimiter(rate.Limit(cmp.Or(c.Rate, DefaultRate)), 1), timeout: cmp.Or(c.Timeout, DefaultTimeout)}
 }
 
+// attempt is a result that the command's other requests may have affected.
+type attempt struct {
+	result  compare.Result
+	limited bool // those requests may have exhausted a limit, such as limit-connections
+}
+
 // compare repeats a request that differs, to tell lasting differences from random values.
-func (p prober) compare(ctx context.Context, r compare.Request) (compare.Result, error) {
+func (p prober) compare(ctx context.Context, r compare.Request) (attempt, error) {
 	first, err := p.round(ctx, r)
 	if err != nil {
-		return compare.Result{}, err
+		return attempt{}, err
 	}
 	result := p.rules.Compare(r, first)
 	if result.Verdict != compare.Different {
-		return result, nil
+		return attempt{result, first.Limited()}, nil
 	}
 	second, err := p.round(ctx, r)
 	if err != nil {
-		return compare.Result{}, err
+		return attempt{}, err
 	}
-	return p.rules.Compare(r, first, second), nil
+	result = p.rules.Compare(r, first, second)
+	return attempt{result, (first.Limited() || second.Limited()) && !result.LostAuthentication()}, nil
+}
+
+// repeatAlone replaces a limited attempt. No other request may be in progress.
+func (p prober) repeatAlone(ctx context.Context, r compare.Request) (compare.Result, error) {
+	a, err := p.compare(ctx, r)
+	if !a.limited {
+		a.result.Varying = append(a.result.Varying, "status 429 or 503 during concurrent requests")
+	}
+	return a.result, err
 }
 
 func (p prober) round(ctx context.Context, r compare.Request) (compare.Round, error) {

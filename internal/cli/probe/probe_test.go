@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -153,5 +154,58 @@ func TestInterruptKeepsFinishedResults(t *testing.T) {
 	report := Run(ctx, Config{Old: serve(t, nil, accept), New: interrupting, Rate: 1000}, planOf(t, urls+"http://a.test/last"))
 	if s := report.Summary; !report.Interrupted || s.Same == 0 || s.Unknown < 2 || s.Different > 0 {
 		t.Errorf("interrupted: %t\n%s", report.Interrupted, ReportText(report))
+	}
+}
+
+func TestRejectedRequestIsRepeatedAlone(t *testing.T) {
+	for status, rounds := range map[int]int32{http.StatusServiceUnavailable: 2, http.StatusTooManyRequests: 1} {
+		var active, rejected atomic.Int32
+		release := make(chan struct{})
+		limited := serve(t, nil, func(w http.ResponseWriter, r *http.Request) {
+			n := active.Add(1)
+			defer active.Add(-1)
+			if n == 1 { // the first request lasts for all rounds of the second
+				select {
+				case <-release:
+				case <-r.Context().Done():
+				}
+				return
+			}
+			w.WriteHeader(status)
+			n = rejected.Add(1)
+			if n == rounds {
+				close(release)
+			}
+		})
+		report := Run(t.Context(), Config{Old: serve(t, nil, accept), New: limited, Rate: 1000}, planOf(t, "http://a.test"))
+		text := ReportText(report)
+		if report.Summary != (compare.Summary{Same: 2}) || report.Interrupted || !strings.Contains(text, "during concurrent requests") {
+			t.Errorf("%d:\n%s", status, text)
+		}
+	}
+}
+
+func TestLasting503IsADifference(t *testing.T) {
+	broken := serve(t, nil, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
+	report := Run(t.Context(), Config{Old: serve(t, nil, accept), New: broken, Rate: 1000}, planOf(t, "http://a.test"))
+	if report.Summary != (compare.Summary{Different: 2}) || report.Interrupted {
+		t.Error(ReportText(report))
+	}
+}
+
+func TestCommonHeaderDoesNotHideARareOne(t *testing.T) {
+	var urls string
+	for n := range 20 {
+		urls += fmt.Sprintf("http://a.test/%d\n", n)
+	}
+	old := serve(t, nil, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Vary", "Accept-Encoding")
+		if r.URL.Path == "/19" {
+			w.Header().Set("X-Frame-Options", "DENY")
+		}
+	})
+	got := ReportText(Run(t.Context(), Config{Old: old, New: serve(t, nil, accept), Rate: 1000}, planOf(t, urls)))
+	if !strings.HasPrefix(got, "DIFFERENT header x-frame-options") || !strings.Contains(got, "40 requests in all") || strings.Count(got, "http://") != 1+maxHeaderExamples {
+		t.Error(got)
 	}
 }

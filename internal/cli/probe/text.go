@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,9 @@ import (
 	"aether.io/aether/internal/diagnose/compare"
 	"aether.io/aether/internal/model/abridge"
 )
+
+// maxHeaderExamples limits the URLs for a header, which often differs in every response.
+const maxHeaderExamples = 3
 
 // PlanText lists the requests and gaps of a plan.
 func PlanText(plan *compare.Plan) string {
@@ -23,7 +27,8 @@ func PlanText(plan *compare.Plan) string {
 	return b.String()
 }
 
-// ReportText lists each difference once with its requests, then the unknown results, then the counts.
+// ReportText lists each difference once with its requests, then the unknown results, then the counts. Within a
+// kind, rare differences come first, so that a header of every response does not hide them.
 func ReportText(report compare.Report) string {
 	var differences []compare.Difference
 	affected := map[compare.Difference][]compare.Request{}
@@ -39,7 +44,9 @@ func ReportText(report compare.Report) string {
 			unknown[r.Message] = append(unknown[r.Message], r.Request)
 		}
 	}
-	slices.SortStableFunc(differences, func(a, b compare.Difference) int { return a.Kind.Compare(b.Kind) })
+	slices.SortStableFunc(differences, func(a, b compare.Difference) int {
+		return cmp.Or(a.Kind.Compare(b.Kind), cmp.Compare(len(affected[a]), len(affected[b])))
+	})
 
 	var b strings.Builder
 	for _, d := range differences {
@@ -47,6 +54,9 @@ func ReportText(report compare.Report) string {
 		if d.Kind != compare.Authentication { // every exposed URL is listed
 			title = strings.TrimSpace(fmt.Sprintf("DIFFERENT %s %s", d.Kind, d.Name))
 			lines = abridge.List(lines, printer.MaxListed)
+		}
+		if d.Kind == compare.Header && len(lines) > maxHeaderExamples {
+			lines = append(lines[:maxHeaderExamples], fmt.Sprintf("%d requests in all; -o json lists them", len(affected[d])))
 		}
 		writeSection(&b, title, append([]string{"OLD: " + d.Old, "NEW: " + d.New}, lines...))
 	}

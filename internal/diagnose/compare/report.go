@@ -51,6 +51,14 @@ type Result struct {
 	Message     string       `json:"message,omitempty"`     // why the request, or a part of the response, was not compared
 	Varying     []string     `json:"varying,omitempty"`     // parts that both addresses send, with changing values
 	Denied      bool         `json:"denied,omitempty"`      // both addresses denied the request
+
+	notFound bool // both addresses answered 404
+	served   bool // an address gave a response other than 404 or a failure
+}
+
+// LostAuthentication reports whether OLD restricts the request, and NEW does not.
+func (result *Result) LostAuthentication() bool {
+	return len(result.Differences) > 0 && result.Differences[0].Kind == Authentication
 }
 
 // Report is the outcome of a plan.
@@ -69,9 +77,10 @@ type Summary struct {
 	Unknown            int `json:"unknown"`            // includes the gaps
 }
 
-// NewReport counts the results, and sorts them from the most serious.
+// NewReport counts the results, and sorts them from the most serious. A rule that gave only 404 becomes unknown.
 func NewReport(results []Result, gaps []Gap) Report {
 	report := Report{Results: slices.Clone(results), Gaps: gaps, Summary: Summary{Unknown: len(gaps)}}
+	markUnserved(report.Results)
 	order := []Verdict{Different, Unknown, Same}
 	slices.SortStableFunc(report.Results, func(a, b Result) int {
 		if a.Verdict == Different && b.Verdict == Different {
@@ -79,7 +88,7 @@ func NewReport(results []Result, gaps []Gap) Report {
 		}
 		return cmp.Compare(slices.Index(order, a.Verdict), slices.Index(order, b.Verdict))
 	})
-	for _, r := range results {
+	for _, r := range report.Results {
 		switch r.Verdict {
 		case Same:
 			report.Summary.Same++
@@ -87,7 +96,7 @@ func NewReport(results []Result, gaps []Gap) Report {
 			report.Summary.Unknown++
 		case Different:
 			report.Summary.Different++
-			if r.Differences[0].Kind == Authentication {
+			if r.LostAuthentication() {
 				report.Summary.LostAuthentication++
 			}
 		}

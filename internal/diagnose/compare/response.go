@@ -23,6 +23,13 @@ type Response struct {
 // Round holds the responses of both addresses to one request.
 type Round struct{ Old, New Response }
 
+// Limited reports whether a limit on concurrent requests can explain a round: both addresses responded, and at least one
+// with 503, as for an Ingress, or with 429, as for a route.
+func (r Round) Limited() bool {
+	rejects := func(r Response) bool { return r.Status == 429 || r.Status == 503 }
+	return r.Old.Status != 0 && r.New.Status != 0 && (rejects(r.Old) || rejects(r.New))
+}
+
 // failed reports whether the response shows nothing about the configuration of the path.
 func (r Response) failed() bool { return r.Status == 0 || r.Status >= 500 }
 

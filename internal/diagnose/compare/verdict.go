@@ -47,6 +47,8 @@ func (rules Rules) Compare(request Request, rounds ...Round) Result {
 	}
 	slices.SortStableFunc(result.Differences, func(a, b Difference) int { return a.Kind.Compare(b.Kind) })
 	result.Denied = all(func(r Round) bool { return r.Old.denies(base) && r.New.denies(base) })
+	result.notFound = all(func(r Round) bool { return r.Old.Status == 404 && r.New.Status == 404 })
+	result.served = all(func(r Round) bool { return r.Old.served() || r.New.served() })
 	switch {
 	case len(result.Differences) > 0:
 		result.Verdict = Different

@@ -49,7 +49,6 @@ func comparedHosts(caFile string) map[string]comparedHost {
 		"plain":    {},
 		"login":    {path: "/account"},
 		"endless":  {path: "/events", nginx: snippet("proxy_buffering off;")},
-		"missing":  {path: "/missing"},
 		"rewrite":  {path: "/api(/|$)(.*)", both: values{"rewrite-target": "/$2"}},
 		"moved":    {both: values{"permanent-redirect": "https://other.test/new"}},
 		"office":   {both: values{"whitelist-source-range": "10.0.0.0/8"}},
@@ -67,7 +66,8 @@ func comparedHosts(caFile string) map[string]comparedHost {
 		"shop":     {nginx: snippet("proxy_cookie_flags session secure;"), want: "cookie session"},
 		"reissued": {secret: "reissued", want: "certificate"},
 
-		"broken": {path: "/broken", want: "unknown"},
+		"broken":  {path: "/broken", want: "unknown"},
+		"missing": {path: "/missing", want: "unknown"},
 	}
 }
 
