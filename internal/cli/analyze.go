@@ -161,7 +161,7 @@ func (a *analysis) report(out io.Writer, in *load.Input) error {
 		}
 	} else {
 		printGeneralDifferences(out, verdicts)
-		for _, f := range list {
+		for _, f := range foldIgnoredKinds(list) {
 			fmt.Fprintln(out, printer.OneLine(formatFinding(f)))
 		}
 		for _, f := range verdicts {
@@ -173,6 +173,33 @@ func (a *analysis) report(out io.Writer, in *load.Input) error {
 		return checkError{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
 	}
 	return nil
+}
+
+// maxIgnoredKindLines is the number of documents of unsupported kinds that the text lists separately.
+const maxIgnoredKindLines = 3
+
+// foldIgnoredKinds replaces many findings for unsupported kinds, as in a rendered chart, with one that names each kind.
+func foldIgnoredKinds(list []analyze.Finding) []analyze.Finding {
+	var kinds []string
+	var others []analyze.Finding
+	for _, f := range list {
+		versionAndKind, unsupported := strings.CutSuffix(f.Message, " is not a supported kind")
+		if f.Code != code.IgnoredKind || !unsupported {
+			others = append(others, f)
+			continue
+		}
+		version, kind, _ := strings.Cut(versionAndKind, " ")
+		if _, ambiguous := routing.Describe(object.Kind(kind)); ambiguous { // such as the Gateway of Istio
+			kind += " of " + version
+		}
+		kinds = append(kinds, kind)
+	}
+	if len(kinds) <= maxIgnoredKindLines {
+		return list
+	}
+	names := slices.Compact(slices.Sorted(slices.Values(kinds)))
+	message := fmt.Sprintf("%d documents have unsupported kinds (-o json lists them): %s", len(kinds), strings.Join(names, ", "))
+	return slices.Insert(others, 0, analyze.Finding{Code: code.IgnoredKind, Severity: code.Info, Message: message})
 }
 
 // printGeneralDifferences precedes the findings, so that the long list does not push them off the screen.

@@ -121,3 +121,18 @@ func TestExplainPrintsEverySection(t *testing.T) {
 		}
 	}
 }
+
+func TestAnalyzeFoldsUnsupportedKindsOnlyInText(t *testing.T) {
+	in := strings.Repeat("---\n{apiVersion: v1, kind: ServiceAccount, metadata: {name: a}}\n", 3) +
+		"---\n{apiVersion: networking.istio.io/v1, kind: Gateway, metadata: {name: a}}\n"
+	const want = "info AET0004: 4 documents have unsupported kinds (-o json lists them): Gateway of networking.istio.io/v1, ServiceAccount\n" +
+		"4 documents analyzed: 0 errors, 0 warnings, 4 info\n"
+	out, status, err := execute(t, in, "analyze", "-", "--fail-on", "info")
+	if out != want || status != 1 {
+		t.Errorf("exit status %d (%v):\n%s", status, err, out)
+	}
+	out, status, err = execute(t, in, "analyze", "-", "-o", "json")
+	if strings.Count(out, "is not a supported kind") != 4 || status != 0 {
+		t.Errorf("exit status %d (%v):\n%s", status, err, out)
+	}
+}
