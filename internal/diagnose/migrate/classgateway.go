@@ -70,7 +70,8 @@ func (p *plan) newGateway(x *class) object.Object {
 func (m *migration) addGateway(x *class) {
 	c := x.controller
 	parameters := &configv1.GatewayParameters{Spec: *c.Settings.Gateway.DeepCopy()}
-	if deref(m.gateways[x.gateway]).externalNames {
+	forIngresses := m.noteExternalNames(x)
+	if forIngresses || deref(m.gateways[x.gateway]).externalNames {
 		parameters.Spec.Backends = cmp.Or(parameters.Spec.Backends, &configv1.BackendPolicy{})
 		parameters.Spec.Backends.AllowExternalNames = new(true)
 	}

@@ -119,6 +119,7 @@ func (r *rule) trafficPolicy() *trafficv1.TrafficPolicySpec {
 			in.note(Warning, r.Fields["errorPages"], "a page of a TrafficPolicy also replaces the responses of backends")
 		}
 	}
+	r.noteLimitPage(spec)
 	if hash := deref(spec.LoadBalancer).Hash; hash != nil && strings.HasPrefix(string(deref(hash.Name)), ":") {
 		spec.LoadBalancer = nil
 		in.note(Warning, r.Fields["loadBalancer"], "a TrafficPolicy cannot select an endpoint by the path or the host, so the default balancing applies")
@@ -148,20 +149,28 @@ type policyUse[Spec any] struct {
 // addTargets adds the rules of a route to the policies that they have. A policy of all rules targets the route.
 func addTargets[Spec any](uses []policyUse[Spec], route string, rules []printedRule, of func(printedRule) *Spec) []policyUse[Spec] {
 	whole := !slices.ContainsFunc(rules, func(r printedRule) bool { return !reflect.DeepEqual(of(r), of(rules[0])) })
-	for i, r := range rules {
-		if of(r) == nil || whole && i > 0 {
-			continue
-		}
-		target := targetRef(object.HTTPRoute, route)
-		if !whole {
-			target.SectionName = r.Name
-		}
-		at := slices.IndexFunc(uses, func(u policyUse[Spec]) bool { return len(u.targets) < maxTargets && reflect.DeepEqual(u.spec, of(r)) })
-		if at < 0 {
-			at, uses = len(uses), append(uses, policyUse[Spec]{spec: of(r)})
-		}
-		uses[at].targets = append(uses[at].targets, target)
+	if whole {
+		return addTarget(uses, of(rules[0]), route, nil)
 	}
+	for _, r := range rules {
+		uses = addTarget(uses, of(r), route, r.Name)
+	}
+	return uses
+}
+
+// addTarget adds a route, or one of its rules, to a policy with the given settings. It ignores a nil spec.
+func addTarget[Spec any](uses []policyUse[Spec], spec *Spec, route string, rule *gatewayv1.SectionName) []policyUse[Spec] {
+	if spec == nil {
+		return uses
+	}
+	at := slices.IndexFunc(uses, func(u policyUse[Spec]) bool { return len(u.targets) < maxTargets && reflect.DeepEqual(u.spec, spec) })
+	if at < 0 {
+		at = len(uses)
+		uses = append(uses, policyUse[Spec]{spec: spec})
+	}
+	target := targetRef(object.HTTPRoute, route)
+	target.SectionName = rule
+	uses[at].targets = append(uses[at].targets, target)
 	return uses
 }
 
@@ -174,10 +183,8 @@ func targetRef(kind object.Kind, name string) gatewayv1.LocalPolicyTargetReferen
 // policyObjects returns the policies for the routes of an Ingress.
 func (m *migration) policyObjects(in *source, routes []printedRoute) (list []object.Object) {
 	var auth []policyUse[configv1.AuthPolicySpec]
-	var traffic []policyUse[trafficv1.TrafficPolicySpec]
 	for _, r := range routes {
 		auth = addTargets(auth, r.object.Name, r.rules, func(r printedRule) *configv1.AuthPolicySpec { return r.auth })
-		traffic = addTargets(traffic, r.object.Name, r.rules, func(r printedRule) *trafficv1.TrafficPolicySpec { return r.traffic })
 	}
 	for _, u := range auth {
 		p := &configv1.AuthPolicy{Spec: *u.spec}
@@ -188,7 +195,7 @@ func (m *migration) policyObjects(in *source, routes []printedRoute) (list []obj
 			in.needs.externalNames = true
 		}
 	}
-	for _, u := range traffic {
+	for _, u := range in.trafficUses(routes) {
 		p := &trafficv1.TrafficPolicy{Spec: *u.spec}
 		p.Spec.TargetRefs, list = u.targets, append(list, m.name(in, configv1.KindTrafficPolicy, in.name, p))
 		in.needs.unverifiedTLS = in.needs.unverifiedTLS || p.Spec.BackendTLS != nil

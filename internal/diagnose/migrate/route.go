@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -158,9 +157,7 @@ func (m *migration) backendRefs(r *rule) (list []gatewayv1.HTTPBackendRef) {
 		service, port := m.servicePort(b)
 		r.site.ingress.needs.externalNames = r.site.ingress.needs.externalNames || service.Spec.Type == corev1.ServiceTypeExternalName
 		r.noteConnection(b, service, port)
-		if r.HTTP2 && deref(port.AppProtocol) != h2c {
-			r.site.ingress.note(Warning, cmp.Or(b.Field, r.field()), "the backend needs HTTP/2; set appProtocol: %s on port %d of Service %s", h2c, b.Port, b.Service)
-		}
+		m.checkHTTP2(r, b, &service)
 	}
 	return list
 }

@@ -9,8 +9,11 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/ingress/expansion"
+	"aether.io/aether/internal/routing/key"
 )
 
 // convertSecretTLS gives a rule the TLS that a TrafficPolicy can express. It prints no BackendTLSPolicy, because
@@ -47,6 +50,18 @@ func (r *rule) noteConnection(b expansion.Backend, service corev1.Service, port 
 	if target := port.TargetPort.IntVal; b.OrTarget && service.Spec.Type == corev1.ServiceTypeExternalName && target != 0 && target != b.Port {
 		in.note(Error, field, "a route ignores the targetPort of the ExternalName Service %s; change its port from %d to %d", b.Service, b.Port, target)
 	}
+}
+
+// checkHTTP2 reports a gRPC backend that a route would call with HTTP/1.1. That is an error if the input shows it.
+func (m *migration) checkHTTP2(r *rule, b expansion.Backend, service *corev1.Service) {
+	if !r.HTTP2 || backend.ReadPort(key.Service{Service: b.Service, Port: uint32(b.Port)}, service).Protocol == envoy.HTTP2 {
+		return
+	}
+	severity := Error
+	if service.Name == "" || m.translation.Stubs[b.Service.Object(object.Service)] {
+		severity = Warning
+	}
+	r.site.ingress.note(severity, cmp.Or(b.Field, r.field()), "the backend needs HTTP/2; set appProtocol: %s on port %d of Service %s, or every call fails", h2c, b.Port, b.Service)
 }
 
 // mirrorFilters converts the mirror of a rule, or reports its loss.

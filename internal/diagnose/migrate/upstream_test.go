@@ -35,3 +35,16 @@ func TestBackendSettingsAreKeptOrReported(t *testing.T) {
 		}
 	}
 }
+
+func TestGRPCBackendNeedsItsAppProtocol(t *testing.T) {
+	input := oneIngress("web", map[string]string{"backend-protocol": "GRPC"}, "/")
+	for port, want := range map[string]int{"": 1, ", appProtocol: http": 1, ", appProtocol: grpc": 0, ", appProtocol: " + h2c: 0} {
+		service := "---\n{apiVersion: v1, kind: Service, metadata: {name: web-0, namespace: shop}, spec: {ports: [{port: 80" + port + "}]}}\n"
+		result, got := convert(t, config(t), input+service)
+		if result.Errors() != want || strings.Count(got, "needs HTTP/2") != want {
+			t.Errorf("%q: want %d errors:\n%s", port, want, got)
+		}
+	}
+	_, got := convert(t, config(t), input)
+	expect(t, got, []string{"needs HTTP/2"}, []string{"error:"})
+}

@@ -176,7 +176,7 @@ spec:
 # warning: Ingress/shop/rpc: metadata.annotations[nginx.ingress.kubernetes.io/custom-http-errors]: a page of a TrafficPolicy keeps the original status and headers, and its Service gets X-Route-Name in place of X-Ingress-Name, X-Service-Name and X-Service-Port
 # warning: Ingress/shop/rpc: metadata.annotations[nginx.ingress.kubernetes.io/upstream-hash-by]: a TrafficPolicy cannot select an endpoint by the path or the host, so the default balancing applies
 # warning: Ingress/shop/rpc: metadata.annotations: the limit of 1500 bytes for request bodies is rounded up to 2 KiB
-# warning: Ingress/shop/rpc: spec.rules[0].http.paths[0].backend.service: the backend needs HTTP/2; set appProtocol: kubernetes.io/h2c on port 80 of Service shop/rpc
+# warning: Ingress/shop/rpc: spec.rules[0].http.paths[0].backend.service: the backend needs HTTP/2; set appProtocol: kubernetes.io/h2c on port 80 of Service shop/rpc, or every call fails
 ---
 apiVersion: config.aether.io/v1
 kind: TrafficPolicy
