@@ -37,7 +37,8 @@ func (c Check) standIn() (Check, bool) {
 	e.SignInParameter = ""
 	e.SetHeaders = maps.Clone(e.SetHeaders)
 	delete(e.SetHeaders, "x-auth-request-redirect") // it only selects the page after a login
-	if e.StatusOnly {                               // 0.3.0 served auth-tls-verify-client: off without these
+	// 0.3.0 served auth-tls-verify-client: off without the following headers.
+	if e.StatusOnly {
 		maps.DeleteFunc(e.SetHeaders, func(name, value string) bool {
 			return strings.HasPrefix(name, "ssl-client-") && (value == "" || value == "NONE")
 		})

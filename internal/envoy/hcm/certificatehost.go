@@ -105,7 +105,7 @@ func (c Certificates) hostGuard(p *wire.Packer) wire.Message {
 	switch { // most requests skip the script
 	case c.Host != "":
 		own := pseudoHeader(p, "authority", &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: c.Host}})
-		return onlyIf(p, &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: own}}, hostFilter, script)
+		return onlyIf(p, wire.Not(own), hostFilter, script)
 	case len(refused) == 0:
 		return nil
 	}

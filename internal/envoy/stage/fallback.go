@@ -64,8 +64,7 @@ func (c Chain) onMatch(p *wire.Packer) *matchv3.Matcher_OnMatch {
 		list.Matchers = append(list.Matchers, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: present, OnMatch: run(own)})
 	}
 	if len(fallback) > 0 {
-		absent := &matchv3.Matcher_MatcherList_Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: present}}
-		list.Matchers = append(list.Matchers, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: absent, OnMatch: run(fallback)})
+		list.Matchers = append(list.Matchers, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: wire.Not(present), OnMatch: run(fallback)})
 	}
 	return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: &matchv3.Matcher{
 		MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: list},

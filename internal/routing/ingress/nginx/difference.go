@@ -47,6 +47,10 @@ func requestDifferences() []Difference {
 			"`use-forwarded-headers`", "takes the host and scheme from any peer, also for `$best_http_host` and error pages",
 			"takes them from trusted proxies, for backends and for the redirect of an HTTP listener to HTTPS", "ingress-nginx.md#behind-a-load-balancer",
 		},
+		{
+			"`X-Forwarded-For` with invalid entries, or with 20 or more", "kept whole, and searched up to the first invalid entry",
+			"shortened, so a later address can count as the client; `X-Original-Forwarded-For` has the whole list", "http.md#trusted-proxies",
+		},
 		{"`/healthz` of an unknown host", "200", "can be 404, unless `Host` is an address or `localhost`", "ingress-nginx.md#behind-a-load-balancer"},
 	}
 }
@@ -95,6 +99,9 @@ func settingDifferences() []Difference {
 			"Cookies of a successful external check", "accompany only a success or a redirect by default",
 			"accompany every response of the backend", "authpolicy.md#external-authorization",
 		},
+		{"Denials by block lists, client certificates or a global snippet", "precede `global-auth-url`", "follow that check", ""},
+		{"A backend's 401 with `global-auth-signin` and `custom-http-errors`", "leads to the sign-in", "does not", ""},
+		{"`X-Scheme` of a check without `auth-method`", "the client's header", "the request's scheme", ""},
 		{"The check of `global-auth-url`", "a denial has only its status, and a failure gives 500", "the client gets the service's denial, and a failure gives 503", ""},
 		{
 			"Affinity cookies", "hold a hash, and sessions can move to new endpoints",
