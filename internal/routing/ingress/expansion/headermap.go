@@ -27,7 +27,7 @@ var (
 	errNotHeaders = fmt.Errorf("must have at most %d entries and %d KiB, with header names as keys, and one line of ASCII text in each",
 		maxHeaderEntries, maxHeaderBytes>>10)
 	headerName  = regexp.MustCompile(`^[-\w]{1,253}$`)
-	headerValue = regexp.MustCompile(`^[ -~]+$`)
+	headerValue = regexp.MustCompile(`^[[:print:]]+$`)
 )
 
 // IsHeaderName reports whether a key of a ConfigMap can name a header.

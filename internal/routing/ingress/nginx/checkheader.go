@@ -31,7 +31,7 @@ var sentHeaders = map[string][]string{
 var controllerHeaders = strings.Fields("x-auth-request-redirect x-forwarded-for x-original-method x-original-url x-real-ip x-request-id x-sent-from")
 
 // checkVariables holds the variables that have another name in an AuthPolicy.
-var checkVariables = map[string]string{
+var checkVariables = map[string]string{ //nolint:gosec // pass_port is not a password
 	"best_http_host": "${http_host}", "pass_access_scheme": "${scheme}", "pass_port": "${http_x_forwarded_port}",
 	"req_id": "${http_x_request_id}", "request_id": "${http_x_request_id}",
 	"proxy_add_x_forwarded_for": "${http_x_forwarded_for}", "full_x_forwarded_for": "${http_x_forwarded_for}",

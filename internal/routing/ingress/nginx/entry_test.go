@@ -40,7 +40,7 @@ func TestConditionsOnEntriesMatchLikeTheirPatterns(t *testing.T) {
 			for range 100 {
 				header := strings.TrimSpace(text(7, "ab=", "AB=", "ab", "a", "b", "&", ";", ",", " ", "="))
 				found := find.FindStringSubmatch(header)
-				if want := found != nil && own.MatchString(found[1]); converted.MatchString(c.before+header) != want {
+				if want := len(found) > 0 && own.MatchString(found[1]); converted.MatchString(c.before+header) != want {
 					t.Fatalf("%s as %s on %q: want %t", regex, list[0].Value, header, want)
 				}
 			}

@@ -22,7 +22,7 @@ var entryVariable = regexp.MustCompile(`^(arg|cookie)_(\w+)$`)
 // requestPart returns the source of a variable that only the request decides.
 func requestPart(name string) (route.Part, bool) {
 	switch found := entryVariable.FindStringSubmatch(name); {
-	case found != nil && found[1] == "arg":
+	case len(found) > 0 && found[1] == "arg":
 		return route.Part{Kind: route.Argument, Text: found[2]}, len(found[2]) <= route.MaxEntryName
 	case found != nil:
 		return route.Part{Kind: route.Cookie, Text: found[2]}, len(found[2]) <= route.MaxEntryName
