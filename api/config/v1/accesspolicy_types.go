@@ -65,6 +65,14 @@ type AccessPolicySpec struct {
 	// +kubebuilder:validation:MaxItems=32
 	Rules []AccessPolicyRule `json:"rules,omitempty"`
 
+	// Ports that also accept callers without an identity, such as the API server or a Prometheus outside the mesh.
+	// No rule applies to those callers.
+	// +optional
+	// +listType=map
+	// +listMapKey=port
+	// +kubebuilder:validation:MaxItems=16
+	PlaintextPorts []PlaintextPort `json:"plaintextPorts,omitempty"`
+
 	// Enforce denies calls. Audit lets them proceed, and logs and counts those that Enforce would deny. If absent,
 	// the policy is enforced.
 	// +optional
@@ -121,6 +129,13 @@ type AccessPolicyRule struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=64
 	From []AccessSource `json:"from,omitempty"`
+
+	// Callers that the rule does not match, even if from lists them.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=64
+	NotFrom []AccessSource `json:"notFrom,omitempty"`
 
 	// TCP ports of the pod, not of a Service. If absent, all ports match.
 	// +optional

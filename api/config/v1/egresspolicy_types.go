@@ -63,7 +63,8 @@ type EgressPolicySpec struct {
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="has(self.hostnames) || has(self.cidrs)",message="list hostnames or cidrs; use 0.0.0.0/0 and ::/0 for all addresses"
 type EgressRule struct {
-	// Fully qualified DNS names in lower case. A leading "*." matches one or more labels, for TLS and HTTP only.
+	// Fully qualified DNS names in lower case. A leading "*." matches one or more labels. For protocols other than
+	// TLS and HTTP, it needs match: Address.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -85,7 +86,24 @@ type EgressRule struct {
 	// +kubebuilder:validation:items:Minimum=1
 	// +kubebuilder:validation:items:Maximum=65535
 	Ports []int32 `json:"ports,omitempty"`
+
+	// How a connection matches the hostnames. Name checks the name that a TLS or HTTP client sends. Address allows
+	// the addresses that the pod has resolved the hostnames to, for any protocol, and so also other sites at those
+	// addresses. If absent, it is Name.
+	// +optional
+	Match EgressMatch `json:"match,omitempty"`
 }
+
+// EgressMatch is how a connection matches the hostnames of an EgressRule.
+//
+// +kubebuilder:validation:Enum=Name;Address
+type EgressMatch string
+
+// Values of EgressMatch.
+const (
+	EgressMatchName    EgressMatch = "Name"
+	EgressMatchAddress EgressMatch = "Address"
+)
 
 // EgressHostname is a DNS name that may start with a wildcard.
 //

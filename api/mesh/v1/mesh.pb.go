@@ -335,9 +335,13 @@ type Workload struct {
 	// The default of the pod's namespace denies all calls, because no AccessPolicy isolates the pod.
 	DefaultDeny bool `protobuf:"varint,19,opt,name=default_deny,json=defaultDeny,proto3" json:"default_deny,omitempty"`
 	// The controller knows the fields 14 to 19. Without this, their absence lifts no restriction.
-	KnowsRules    bool `protobuf:"varint,20,opt,name=knows_rules,json=knowsRules,proto3" json:"knows_rules,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KnowsRules bool `protobuf:"varint,20,opt,name=knows_rules,json=knowsRules,proto3" json:"knows_rules,omitempty"`
+	// The connections without an identity that the pod accepts even in strict mode.
+	Plaintext []*PlaintextGrant `protobuf:"bytes,21,rep,name=plaintext,proto3" json:"plaintext,omitempty"`
+	// The same once the AccessPolicies in audit mode are enforced. Empty if audit is absent.
+	PlaintextAudit []*PlaintextGrant `protobuf:"bytes,22,rep,name=plaintext_audit,json=plaintextAudit,proto3" json:"plaintext_audit,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Workload) Reset() {
@@ -510,6 +514,74 @@ func (x *Workload) GetKnowsRules() bool {
 	return false
 }
 
+func (x *Workload) GetPlaintext() []*PlaintextGrant {
+	if x != nil {
+		return x.Plaintext
+	}
+	return nil
+}
+
+func (x *Workload) GetPlaintextAudit() []*PlaintextGrant {
+	if x != nil {
+		return x.PlaintextAudit
+	}
+	return nil
+}
+
+// PlaintextGrant allows callers without an identity to reach a port of a pod.
+type PlaintextGrant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Port  uint32                 `protobuf:"varint,1,opt,name=port,proto3" json:"port,omitempty"`
+	// A CIDR without host bits. Empty means all addresses.
+	Source        string `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaintextGrant) Reset() {
+	*x = PlaintextGrant{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaintextGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaintextGrant) ProtoMessage() {}
+
+func (x *PlaintextGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaintextGrant.ProtoReflect.Descriptor instead.
+func (*PlaintextGrant) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PlaintextGrant) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *PlaintextGrant) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
 // Rules allows the calls that match a grant or an allow rule, and no deny rule.
 type Rules struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -524,7 +596,7 @@ type Rules struct {
 
 func (x *Rules) Reset() {
 	*x = Rules{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -536,7 +608,7 @@ func (x *Rules) String() string {
 func (*Rules) ProtoMessage() {}
 
 func (x *Rules) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -549,7 +621,7 @@ func (x *Rules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rules.ProtoReflect.Descriptor instead.
 func (*Rules) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Rules) GetGrants() []*Grant {
@@ -590,7 +662,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +674,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +687,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Rule) GetName() string {
@@ -659,7 +731,7 @@ type RequestMatch struct {
 
 func (x *RequestMatch) Reset() {
 	*x = RequestMatch{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -671,7 +743,7 @@ func (x *RequestMatch) String() string {
 func (*RequestMatch) ProtoMessage() {}
 
 func (x *RequestMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -684,7 +756,7 @@ func (x *RequestMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestMatch.ProtoReflect.Descriptor instead.
 func (*RequestMatch) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RequestMatch) GetMethods() []string {
@@ -705,14 +777,16 @@ func (x *RequestMatch) GetPaths() []string {
 type Egress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by host and port.
-	Allow         []*Outside `protobuf:"bytes,1,rep,name=allow,proto3" json:"allow,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Allow []*Outside `protobuf:"bytes,1,rep,name=allow,proto3" json:"allow,omitempty"`
+	// The hostnames that match by the pod's DNS answers, sorted. An agent of 0.3.0 denies them.
+	AllowByAddress []*Outside `protobuf:"bytes,2,rep,name=allow_by_address,json=allowByAddress,proto3" json:"allow_by_address,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Egress) Reset() {
 	*x = Egress{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -724,7 +798,7 @@ func (x *Egress) String() string {
 func (*Egress) ProtoMessage() {}
 
 func (x *Egress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -737,12 +811,19 @@ func (x *Egress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Egress.ProtoReflect.Descriptor instead.
 func (*Egress) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Egress) GetAllow() []*Outside {
 	if x != nil {
 		return x.Allow
+	}
+	return nil
+}
+
+func (x *Egress) GetAllowByAddress() []*Outside {
+	if x != nil {
+		return x.AllowByAddress
 	}
 	return nil
 }
@@ -760,7 +841,7 @@ type Outside struct {
 
 func (x *Outside) Reset() {
 	*x = Outside{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +853,7 @@ func (x *Outside) String() string {
 func (*Outside) ProtoMessage() {}
 
 func (x *Outside) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +866,7 @@ func (x *Outside) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outside.ProtoReflect.Descriptor instead.
 func (*Outside) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Outside) GetHost() string {
@@ -813,7 +894,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +906,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +919,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Access) GetGrants() []*Grant {
@@ -862,7 +943,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +955,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +968,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Grant) GetPrincipal() string {
@@ -916,7 +997,7 @@ type Enrollment struct {
 
 func (x *Enrollment) Reset() {
 	*x = Enrollment{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1009,7 @@ func (x *Enrollment) String() string {
 func (*Enrollment) ProtoMessage() {}
 
 func (x *Enrollment) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1022,7 @@ func (x *Enrollment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrollment.ProtoReflect.Descriptor instead.
 func (*Enrollment) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Enrollment) GetMeshed() bool {
@@ -1000,7 +1081,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1093,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1106,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Service) GetNamespace() string {
@@ -1141,7 +1222,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1153,7 +1234,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1247,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Port) GetPort() uint32 {
@@ -1238,7 +1319,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1250,7 +1331,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1263,7 +1344,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Endpoint) GetIp() string {
@@ -1370,7 +1451,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1463,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1476,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Topology) GetZone() string {
@@ -1428,7 +1509,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1521,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1534,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Peer) GetIp() string {
@@ -1528,7 +1609,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
 	"RoutedPort\x12-\n" +
 	"\x04port\x18\x01 \x01(\v2\x19.coxswain.mesh.v1.PortRefR\x04port\x125\n" +
-	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xf2\x05\n" +
+	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xfd\x06\n" +
 	"\bWorkload\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
@@ -1554,7 +1635,12 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x12egress_unavailable\x18\x12 \x01(\bR\x11egressUnavailable\x12!\n" +
 	"\fdefault_deny\x18\x13 \x01(\bR\vdefaultDeny\x12\x1f\n" +
 	"\vknows_rules\x18\x14 \x01(\bR\n" +
-	"knowsRules\"\x92\x01\n" +
+	"knowsRules\x12>\n" +
+	"\tplaintext\x18\x15 \x03(\v2 .coxswain.mesh.v1.PlaintextGrantR\tplaintext\x12I\n" +
+	"\x0fplaintext_audit\x18\x16 \x03(\v2 .coxswain.mesh.v1.PlaintextGrantR\x0eplaintextAudit\"<\n" +
+	"\x0ePlaintextGrant\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\rR\x04port\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\tR\x06source\"\x92\x01\n" +
 	"\x05Rules\x12/\n" +
 	"\x06grants\x18\x01 \x03(\v2\x17.coxswain.mesh.v1.GrantR\x06grants\x12,\n" +
 	"\x05allow\x18\x02 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x05allow\x12*\n" +
@@ -1568,9 +1654,10 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\brequests\x18\x04 \x03(\v2\x1e.coxswain.mesh.v1.RequestMatchR\brequests\">\n" +
 	"\fRequestMatch\x12\x18\n" +
 	"\amethods\x18\x01 \x03(\tR\amethods\x12\x14\n" +
-	"\x05paths\x18\x02 \x03(\tR\x05paths\"9\n" +
+	"\x05paths\x18\x02 \x03(\tR\x05paths\"~\n" +
 	"\x06Egress\x12/\n" +
-	"\x05allow\x18\x01 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x05allow\"1\n" +
+	"\x05allow\x18\x01 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x05allow\x12C\n" +
+	"\x10allow_by_address\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x0eallowByAddress\"1\n" +
 	"\aOutside\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\"9\n" +
@@ -1648,50 +1735,54 @@ func file_api_mesh_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_api_mesh_v1_mesh_proto_rawDescData
 }
 
-var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_api_mesh_v1_mesh_proto_goTypes = []any{
-	(*Settings)(nil),     // 0: coxswain.mesh.v1.Settings
-	(*Telemetry)(nil),    // 1: coxswain.mesh.v1.Telemetry
-	(*PortRef)(nil),      // 2: coxswain.mesh.v1.PortRef
-	(*RoutedPort)(nil),   // 3: coxswain.mesh.v1.RoutedPort
-	(*Workload)(nil),     // 4: coxswain.mesh.v1.Workload
-	(*Rules)(nil),        // 5: coxswain.mesh.v1.Rules
-	(*Rule)(nil),         // 6: coxswain.mesh.v1.Rule
-	(*RequestMatch)(nil), // 7: coxswain.mesh.v1.RequestMatch
-	(*Egress)(nil),       // 8: coxswain.mesh.v1.Egress
-	(*Outside)(nil),      // 9: coxswain.mesh.v1.Outside
-	(*Access)(nil),       // 10: coxswain.mesh.v1.Access
-	(*Grant)(nil),        // 11: coxswain.mesh.v1.Grant
-	(*Enrollment)(nil),   // 12: coxswain.mesh.v1.Enrollment
-	(*Service)(nil),      // 13: coxswain.mesh.v1.Service
-	(*Port)(nil),         // 14: coxswain.mesh.v1.Port
-	(*Endpoint)(nil),     // 15: coxswain.mesh.v1.Endpoint
-	(*Topology)(nil),     // 16: coxswain.mesh.v1.Topology
-	(*Peer)(nil),         // 17: coxswain.mesh.v1.Peer
+	(*Settings)(nil),       // 0: coxswain.mesh.v1.Settings
+	(*Telemetry)(nil),      // 1: coxswain.mesh.v1.Telemetry
+	(*PortRef)(nil),        // 2: coxswain.mesh.v1.PortRef
+	(*RoutedPort)(nil),     // 3: coxswain.mesh.v1.RoutedPort
+	(*Workload)(nil),       // 4: coxswain.mesh.v1.Workload
+	(*PlaintextGrant)(nil), // 5: coxswain.mesh.v1.PlaintextGrant
+	(*Rules)(nil),          // 6: coxswain.mesh.v1.Rules
+	(*Rule)(nil),           // 7: coxswain.mesh.v1.Rule
+	(*RequestMatch)(nil),   // 8: coxswain.mesh.v1.RequestMatch
+	(*Egress)(nil),         // 9: coxswain.mesh.v1.Egress
+	(*Outside)(nil),        // 10: coxswain.mesh.v1.Outside
+	(*Access)(nil),         // 11: coxswain.mesh.v1.Access
+	(*Grant)(nil),          // 12: coxswain.mesh.v1.Grant
+	(*Enrollment)(nil),     // 13: coxswain.mesh.v1.Enrollment
+	(*Service)(nil),        // 14: coxswain.mesh.v1.Service
+	(*Port)(nil),           // 15: coxswain.mesh.v1.Port
+	(*Endpoint)(nil),       // 16: coxswain.mesh.v1.Endpoint
+	(*Topology)(nil),       // 17: coxswain.mesh.v1.Topology
+	(*Peer)(nil),           // 18: coxswain.mesh.v1.Peer
 }
 var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
 	2,  // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
 	2,  // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
-	12, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
-	10, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
-	5,  // 4: coxswain.mesh.v1.Workload.rules:type_name -> coxswain.mesh.v1.Rules
-	5,  // 5: coxswain.mesh.v1.Workload.audit:type_name -> coxswain.mesh.v1.Rules
-	8,  // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
-	8,  // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
-	11, // 8: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
-	6,  // 9: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
-	6,  // 10: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
-	7,  // 11: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
-	9,  // 12: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
-	11, // 13: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
-	14, // 14: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
-	15, // 15: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	15, // 16: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	13, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
+	11, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
+	6,  // 4: coxswain.mesh.v1.Workload.rules:type_name -> coxswain.mesh.v1.Rules
+	6,  // 5: coxswain.mesh.v1.Workload.audit:type_name -> coxswain.mesh.v1.Rules
+	9,  // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
+	9,  // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
+	5,  // 8: coxswain.mesh.v1.Workload.plaintext:type_name -> coxswain.mesh.v1.PlaintextGrant
+	5,  // 9: coxswain.mesh.v1.Workload.plaintext_audit:type_name -> coxswain.mesh.v1.PlaintextGrant
+	12, // 10: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
+	7,  // 11: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
+	7,  // 12: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
+	8,  // 13: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
+	10, // 14: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
+	10, // 15: coxswain.mesh.v1.Egress.allow_by_address:type_name -> coxswain.mesh.v1.Outside
+	12, // 16: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
+	15, // 17: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
+	16, // 18: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	16, // 19: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_api_mesh_v1_mesh_proto_init() }
@@ -1699,14 +1790,14 @@ func file_api_mesh_v1_mesh_proto_init() {
 	if File_api_mesh_v1_mesh_proto != nil {
 		return
 	}
-	file_api_mesh_v1_mesh_proto_msgTypes[13].OneofWrappers = []any{}
+	file_api_mesh_v1_mesh_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_mesh_v1_mesh_proto_rawDesc), len(file_api_mesh_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -128,6 +128,39 @@ spec:
                 - Enforce
                 - Audit
                 type: string
+              plaintextPorts:
+                description: |-
+                  Ports that also accept callers without an identity, such as the API server or a Prometheus outside the mesh.
+                  No rule applies to those callers.
+                items:
+                  description: PlaintextPort opens a port to callers without an identity.
+                  properties:
+                    cidrs:
+                      description: Address ranges of the callers, such as 10.0.0.0/16.
+                        If absent, all addresses are allowed.
+                      items:
+                        description: CIDR is a range of IPv4 or IPv6 addresses.
+                        format: cidr
+                        maxLength: 64
+                        type: string
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                    port:
+                      description: TCP port of the pod, not of a Service.
+                      format: int32
+                      maximum: 65535
+                      minimum: 1
+                      type: integer
+                  required:
+                  - port
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - port
+                x-kubernetes-list-type: map
               podSelector:
                 description: Pods of the policy's namespace to protect. An empty selector,
                   {}, selects all of them.
@@ -294,6 +327,35 @@ spec:
                             x-kubernetes-list-type: set
                         type: object
                       maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    notFrom:
+                      description: Callers that the rule does not match, even if from
+                        lists them.
+                      items:
+                        description: AccessSource matches callers by their identity.
+                        properties:
+                          namespace:
+                            description: Namespace of the caller, or "*" for every
+                              identity in the mesh's trust domain.
+                            maxLength: 63
+                            pattern: ^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
+                            type: string
+                          serviceAccount:
+                            description: ServiceAccount of the caller. If absent,
+                              all ServiceAccounts of the namespace match.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            type: string
+                        required:
+                        - namespace
+                        type: object
+                        x-kubernetes-validations:
+                        - message: serviceAccount requires a namespace other than
+                            *
+                          rule: self.__namespace__ != '*' || !has(self.serviceAccount)
+                      maxItems: 64
                       minItems: 1
                       type: array
                       x-kubernetes-list-type: atomic

@@ -82,8 +82,9 @@ spec:
                       type: array
                       x-kubernetes-list-type: set
                     hostnames:
-                      description: Fully qualified DNS names in lower case. A leading
-                        "*." matches one or more labels, for TLS and HTTP only.
+                      description: |-
+                        Fully qualified DNS names in lower case. A leading "*." matches one or more labels. For protocols other than
+                        TLS and HTTP, it needs match: Address.
                       items:
                         description: EgressHostname is a DNS name that may start with
                           a wildcard.
@@ -99,6 +100,15 @@ spec:
                       minItems: 1
                       type: array
                       x-kubernetes-list-type: set
+                    match:
+                      description: |-
+                        How a connection matches the hostnames. Name checks the name that a TLS or HTTP client sends. Address allows
+                        the addresses that the pod has resolved the hostnames to, for any protocol, and so also other sites at those
+                        addresses. If absent, it is Name.
+                      enum:
+                      - Name
+                      - Address
+                      type: string
                     ports:
                       description: TCP ports. If absent, all ports are allowed.
                       items:

@@ -14,11 +14,20 @@ const MaxOutside = 256
 type Outside struct {
 	Host string `json:"host"`           // a hostname in lower case, which may start with "*.", or a CIDR without host bits
 	Port uint32 `json:"port,omitempty"` // 0 means all ports
+	// ByAddress means that the hostname matches the addresses that the pod has resolved it to, for any protocol.
+	ByAddress bool `json:"byAddress,omitempty"`
 }
 
-// Compare orders destinations by host, then port.
+// Compare orders destinations by host, then port. One that matches by address comes last.
 func (d Outside) Compare(o Outside) int {
-	return cmp.Or(cmp.Compare(d.Host, o.Host), cmp.Compare(d.Port, o.Port))
+	order := cmp.Or(cmp.Compare(d.Host, o.Host), cmp.Compare(d.Port, o.Port))
+	switch {
+	case order != 0 || d.ByAddress == o.ByAddress:
+		return order
+	case d.ByAddress:
+		return 1
+	}
+	return -1
 }
 
 // Range returns the CIDR, or false for a hostname.

@@ -15,6 +15,8 @@ import (
 type Policies struct {
 	Rules, Audit        *Rules  // the enforced AccessPolicies, and what audit mode checks
 	Egress, EgressAudit *Egress // the enforced EgressPolicies, and all of them if some are in audit mode
+
+	Plaintext, PlaintextAudit Plaintext // what the enforced AccessPolicies open, and what audit mode checks
 }
 
 // Encode sets the fields of a record. An agent of 0.2.0 reads only the field access, which allows no more than Rules.
@@ -26,6 +28,8 @@ func (p Policies) Encode(w *meshv1.Workload) {
 		}
 	}
 	w.Audit, w.Egress, w.EgressAudit, w.KnowsRules = p.Audit.encode(), p.Egress.encode(), p.EgressAudit.encode(), true
+	w.Plaintext = p.Plaintext.encode()
+	w.PlaintextAudit = p.PlaintextAudit.encode()
 }
 
 func encodeGrants(grants []Grant) (out []*meshv1.Grant) {
@@ -61,23 +65,13 @@ func Strings[To, From ~string](list []From) (out []To) {
 	return out
 }
 
-func (e *Egress) encode() *meshv1.Egress {
-	if e == nil {
-		return nil
-	}
-	m := &meshv1.Egress{}
-	for _, d := range e.Allow {
-		m.Allow = append(m.Allow, &meshv1.Outside{Host: d.Host, Port: d.Port})
-	}
-	return m
-}
-
 // DecodePolicies reads and checks the policies of a record. The error names the first invalid field.
 func DecodePolicies(w *meshv1.Workload) (Policies, error) {
 	var d decoder
 	p := Policies{
 		Rules: d.rules("rules", w.GetRules()), Audit: d.rules("audit", w.GetAudit()),
 		Egress: d.egress("egress", w.GetEgress()), EgressAudit: d.egress("egress_audit", w.GetEgressAudit()),
+		Plaintext: d.plaintext("plaintext", w.GetPlaintext()), PlaintextAudit: d.plaintext("plaintext_audit", w.GetPlaintextAudit()),
 	}
 	if p.Rules == nil && w.GetAccess() != nil {
 		p.Rules = d.rules("access", &meshv1.Rules{Grants: w.GetAccess().GetGrants()})
@@ -88,10 +82,7 @@ func DecodePolicies(w *meshv1.Workload) (Policies, error) {
 // decoder keeps the first error. Names and principals become part of Envoy's expressions, so it checks their syntax.
 type decoder struct{ err error }
 
-var (
-	ruleName    = regexp.MustCompile(`^[-a-z0-9./\[\]]+$`)
-	outsideName = regexp.MustCompile(`^(?:\*\.)?[-a-z0-9_.]{1,253}$`)
-)
+var ruleName = regexp.MustCompile(`^[-a-z0-9./\[\]]+$`)
 
 func (d *decoder) require(ok bool, path, problem string) {
 	if !ok && d.err == nil {
@@ -140,24 +131,6 @@ func (d *decoder) ruleList(list string, rules []*meshv1.Rule) (out []Rule) {
 		out = append(out, rule)
 	}
 	return out
-}
-
-func (d *decoder) egress(path string, m *meshv1.Egress) *Egress {
-	if m == nil {
-		return nil
-	}
-	e := &Egress{}
-	d.require(len(m.GetAllow()) <= MaxOutside, path, fmt.Sprintf("%d destinations exceed the limit of %d", len(m.GetAllow()), MaxOutside))
-	for i, o := range m.GetAllow() {
-		one := Outside{Host: o.GetHost(), Port: o.GetPort()}
-		_, isRange := one.Range()
-		d.require((isRange || outsideName.MatchString(one.Host)) && one.Port <= 65535, fmt.Sprintf("%s.allow[%d]", path, i),
-			fmt.Sprintf("%q and %d are not a hostname or CIDR and a port", one.Host, one.Port))
-		e.Allow = append(e.Allow, one)
-	}
-	slices.SortFunc(e.Allow, Outside.Compare)
-	e.Allow = slices.Compact(e.Allow)
-	return e
 }
 
 // IsChanging reports whether a running pod has yet to join or leave the mesh. A pod whose condition shows a
