@@ -87,4 +87,28 @@ type Outside struct {
 	Address netip.AddrPort `json:"address"`
 	Names   []string       `json:"names,omitempty"`  // the DNS queries that the address has answered
 	Denied  bool           `json:"denied,omitempty"` // the pod's enforced EgressPolicies allow neither the address nor a name
+	// Openings holds the distinct ways in which the connections began, sorted. An agent of 0.3.0 reports none.
+	Openings []Opening `json:"openings,omitempty"`
 }
+
+// Opening describes the first data of a connection.
+type Opening struct {
+	Sent Sent `json:"sent"`
+	// Name is the SNI or the Host, in lower case and without port and final dot. For SentProxy, it is the name of the
+	// request's target. It is empty if the client sent no name, or an address.
+	Name string `json:"name,omitempty"`
+}
+
+// Sent classifies the first data of a client.
+type Sent string
+
+// Values of Sent.
+const (
+	SentTLS     Sent = "tls"
+	SentHTTP    Sent = "http"     // HTTP/1.1, or HTTP/2 without TLS
+	SentHTTP10  Sent = "http/1.0" // Envoy checks its Host only at the web ports
+	SentProxy   Sent = "proxy"    // a request to a forward proxy: CONNECT, or one with an absolute URL
+	SentOther   Sent = "other"    // the client spoke first, in another protocol
+	SentNothing Sent = "nothing"  // the server spoke first, or the connection stayed idle
+	SentUnknown Sent = "unknown"  // the connection is older than the observation, or it ended before any data
+)

@@ -126,7 +126,7 @@ func (r *rig) watch(stop bool) (lines []string) {
 			lines = append(lines, fmt.Sprint(p.Name, " plaintext ", caller))
 		}
 		for _, o := range p.Outside {
-			lines = append(lines, fmt.Sprint(p.Name, " outside ", o))
+			lines = append(lines, fmt.Sprintf("%s outside {%s %s %t}", p.Name, o.Address, o.Names, o.Denied))
 		}
 	}
 	return append(lines, report.Problems...)

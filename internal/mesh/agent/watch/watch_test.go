@@ -119,7 +119,7 @@ func TestOutsideDestinations(t *testing.T) {
 	}
 	tap.Resolved("b.test", netip.MustParseAddr("192.0.2.1"))
 	tap.Resolved("a.test", netip.MustParseAddr("192.0.2.1"))
-	const want = "[{169.254.20.10:80 [] false} {192.0.2.1:22 [a.test b.test] true} {192.0.2.1:443 [a.test] false}]"
+	const want = "[{169.254.20.10:80 [] false []} {192.0.2.1:22 [a.test b.test] true []} {192.0.2.1:443 [a.test] false []}]"
 	if got := fmt.Sprint(n.read(t).Pods[0].Outside); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
