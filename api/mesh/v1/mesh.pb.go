@@ -340,8 +340,11 @@ type Workload struct {
 	Plaintext []*PlaintextGrant `protobuf:"bytes,21,rep,name=plaintext,proto3" json:"plaintext,omitempty"`
 	// The same once the AccessPolicies in audit mode are enforced. Empty if audit is absent.
 	PlaintextAudit []*PlaintextGrant `protobuf:"bytes,22,rep,name=plaintext_audit,json=plaintextAudit,proto3" json:"plaintext_audit,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The pod's labels as key=value, sorted, while audit or egress_audit is present. They let "aetherctl policy audit"
+	// find the policies of a deleted pod.
+	AuditLabels   []string `protobuf:"bytes,40,rep,name=audit_labels,json=auditLabels,proto3" json:"audit_labels,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Workload) Reset() {
@@ -524,6 +527,13 @@ func (x *Workload) GetPlaintext() []*PlaintextGrant {
 func (x *Workload) GetPlaintextAudit() []*PlaintextGrant {
 	if x != nil {
 		return x.PlaintextAudit
+	}
+	return nil
+}
+
+func (x *Workload) GetAuditLabels() []string {
+	if x != nil {
+		return x.AuditLabels
 	}
 	return nil
 }
@@ -1609,7 +1619,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
 	"RoutedPort\x12-\n" +
 	"\x04port\x18\x01 \x01(\v2\x19.coxswain.mesh.v1.PortRefR\x04port\x125\n" +
-	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xfd\x06\n" +
+	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xa0\a\n" +
 	"\bWorkload\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
@@ -1637,7 +1647,8 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\vknows_rules\x18\x14 \x01(\bR\n" +
 	"knowsRules\x12>\n" +
 	"\tplaintext\x18\x15 \x03(\v2 .coxswain.mesh.v1.PlaintextGrantR\tplaintext\x12I\n" +
-	"\x0fplaintext_audit\x18\x16 \x03(\v2 .coxswain.mesh.v1.PlaintextGrantR\x0eplaintextAudit\"<\n" +
+	"\x0fplaintext_audit\x18\x16 \x03(\v2 .coxswain.mesh.v1.PlaintextGrantR\x0eplaintextAudit\x12!\n" +
+	"\faudit_labels\x18( \x03(\tR\vauditLabels\"<\n" +
 	"\x0ePlaintextGrant\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\rR\x04port\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\tR\x06source\"\x92\x01\n" +

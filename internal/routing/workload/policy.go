@@ -59,6 +59,7 @@ func (r *Records) restrict(c *incremental.Node, pod *corev1.Pod, node scope.Scop
 		w.DefaultDeny = access.ByDefault == mesh.DefaultDeny
 		w.PoliciesUnavailable, w.EgressUnavailable = r.unavailable.Get(c, object.AccessPolicy), r.unavailable.Get(c, object.EgressPolicy)
 
+		w.AuditLabels = auditLabels(pod, w)
 		inbound = memberState(pod, node, w)
 		outbound = inbound
 		inbound.TooManyGrants, inbound.TooManyRules, inbound.NeedsRules = access.TooManyGrants, access.TooManyRules, w.GetRules() != nil || w.GetAudit() != nil
@@ -69,6 +70,17 @@ func (r *Records) restrict(c *incremental.Node, pod *corev1.Pod, node scope.Scop
 			r.selected.Put(c, object.Key{Kind: kind, Namespace: pod.Namespace, Name: p.Name}, pod.Name, state)
 		}
 	}
+}
+
+// auditLabels returns nothing for a pod that is not audited, so that a change of its labels updates no agent.
+func auditLabels(pod *corev1.Pod, w *meshv1.Workload) (labels []string) {
+	if w.GetAudit() == nil && w.GetEgressAudit() == nil {
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(pod.Labels)) {
+		labels = append(labels, key+"="+pod.Labels[key])
+	}
+	return labels
 }
 
 // memberState describes a pod that belongs in the mesh. One that is neither enrolled nor has an address is
