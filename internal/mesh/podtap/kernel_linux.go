@@ -28,8 +28,8 @@ const (
 	// Each Tap in a pod takes a free log group, which also names its table.
 	firstGroup, groups = 18000, 64
 
-	copyBytes   = 2048 // bytes that the kernel copies from each packet
-	batchTime   = 10   // for which the kernel collects packets, in hundredths of a second
+	copyBytes   = 0xffff // bytes that the kernel copies from each packet
+	batchTime   = 10     // for which the kernel collects packets, in hundredths of a second
 	bufferBytes = 1 << 20
 	timeout     = 10 * time.Second
 )

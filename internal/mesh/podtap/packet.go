@@ -3,14 +3,12 @@ package podtap
 import (
 	"encoding/binary"
 	"net/netip"
-	"strings"
-
-	"golang.org/x/net/dns/dnsmessage"
 )
 
 const (
 	protocolTCP, protocolUDP = 6, 17
 	flagSYN, flagACK         = 0x02, 0x10
+	flagFIN, flagRST         = 0x01, 0x04
 	dnsPort                  = 53
 
 	maxRecent = 1024 // flows in one generation
@@ -41,17 +39,14 @@ func (r *recent) add(f flow) {
 
 // decoder turns packets into calls to the functions of a Config.
 type decoder struct {
-	c       Config
-	flows   recent // reported connections, so that a retransmission does not count
-	queries recent // so that only a server that the pod has asked can name an address
+	c     Config
+	flows recent // reported connections, so that a retransmission does not count
+	dns   dnsDecoder
 }
 
 func (d *decoder) decode(p packet) {
 	s, valid := parse(p.data)
 	pair := flow{from: s.from, to: s.to}
-	if valid && !p.inbound && s.to.Port() == dnsPort {
-		d.queries.add(pair)
-	}
 	switch {
 	case !valid:
 	case s.opens && p.inbound:
@@ -62,40 +57,26 @@ func (d *decoder) decode(p packet) {
 	case d.c.Outbound == nil:
 	case s.opens:
 		d.c.Outbound(s.to)
-	case p.inbound && d.queries.has(flow{from: s.to, to: s.from}):
-		// Over TCP, the length comes first, possibly in a segment of its own.
-		if !s.tcp || len(s.payload) < 2 || !d.answer(s.payload[2:]) {
-			d.answer(s.payload)
-		}
+	case p.inbound:
+		d.resolve(s)
 	}
 }
 
-// answer reports the addresses in a DNS response, which may be cut short. It returns false for other data.
-func (d *decoder) answer(message []byte) bool {
-	var p dnsmessage.Parser
-	if h, err := p.Start(message); err != nil || !h.Response {
-		return false
-	}
-	q, err := p.Question()
-	if err != nil || q.Class != dnsmessage.ClassINET || p.SkipAllQuestions() != nil {
-		return false
-	}
-	name := strings.ToLower(strings.TrimSuffix(q.Name.String(), "."))
-	for r, err := p.Answer(); err == nil; r, err = p.Answer() {
-		switch body := r.Body.(type) {
-		case *dnsmessage.AResource:
-			d.c.Resolved(name, netip.AddrFrom4(body.A))
-		case *dnsmessage.AAAAResource:
-			d.c.Resolved(name, netip.AddrFrom16(body.AAAA).Unmap())
+func (d *decoder) resolve(s segment) {
+	for _, a := range d.dns.decode(s) {
+		for _, name := range a.Names {
+			for _, ip := range a.Addresses {
+				d.c.Resolved(name, ip)
+			}
 		}
 	}
-	return true
 }
 
 // segment is a TCP segment or a UDP datagram.
 type segment struct {
 	flow
 	tcp, opens bool
+	flags      byte
 	payload    []byte
 }
 
@@ -113,6 +94,7 @@ func parse(data []byte) (s segment, valid bool) {
 	switch {
 	case protocol == protocolTCP && len(data) >= 20:
 		s.tcp, s.opens, s.sequence = true, data[13]&(flagSYN|flagACK) == flagSYN, binary.BigEndian.Uint32(data[4:])
+		s.flags = data[13]
 		s.payload = data[min(len(data), 4*int(data[12]>>4)):]
 	case protocol == protocolUDP && len(data) >= 8:
 		s.payload = data[8:]

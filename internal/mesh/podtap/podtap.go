@@ -28,7 +28,7 @@ type Config struct {
 	Inbound func(source netip.Addr, port uint16)
 	// Outbound gets the connections that the application opens to other hosts. If it is nil, Resolved is not called.
 	Outbound func(netip.AddrPort)
-	// Resolved gets each address in the answer to a DNS query, with the name of the query.
+	// Resolved gets each pair of name and address in an Answer of the cluster's DNS.
 	Resolved func(name string, address netip.Addr)
 	// Lost means that some packets were not reported.
 	Lost func(error)
@@ -43,11 +43,15 @@ type Tap struct {
 
 // Open starts a Tap, and reports the connections that are already open. The Tap keeps the namespace alive until Close.
 func Open(ctx context.Context, c Config) (*Tap, error) {
+	resolvers, err := ReadResolvers()
+	if err != nil {
+		c.Lost(err)
+	}
 	k, err := openKernel(c.Pod, c.Outbound != nil)
 	if err != nil {
 		return nil, fmt.Errorf("copy packets with nftables (needs Linux 5.12 with nft_log and nfnetlink_log): %w", err)
 	}
-	d := decoder{c: c}
+	d := decoder{c: c, dns: dnsDecoder{resolvers: resolvers}}
 	open, err := sockdiag.Application(c.Pod)
 	if err != nil {
 		c.Lost(err)

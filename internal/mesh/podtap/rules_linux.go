@@ -39,9 +39,8 @@ func addRules(nft *nftables.Conn, table *nftables.Table, group uint16, outbound 
 	}
 	out := chain("outbound", nftables.ChainHookOutput, beforeNAT)
 	out(syn(), metaIsNot(expr.MetaKeyOIF, loopbackIndex), metaIsNot(expr.MetaKeyMARK, mesh.SocketMark))
-	for _, p := range []byte{protocolUDP, protocolTCP} {
-		out(protocol(p), port(destinationPort, expr.CmpOpEq, dnsPort))
-		in(protocol(p), port(sourcePort, expr.CmpOpEq, dnsPort))
+	for _, reply := range DNSReplies() {
+		in(reply)
 	}
 }
 

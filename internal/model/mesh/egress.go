@@ -32,9 +32,21 @@ func (d Outside) Compare(o Outside) int {
 
 // Range returns the CIDR, or false for a hostname.
 func (d Outside) Range() (netip.Prefix, bool) {
+	if d.IsName() {
+		return netip.Prefix{}, false
+	}
 	r, err := netip.ParsePrefix(d.Host)
 	return r, err == nil
 }
+
+// IsName reports whether Host is a hostname, with or without a wildcard.
+func (d Outside) IsName() bool { return !strings.Contains(d.Host, "/") }
+
+// IsWildcard reports whether Host starts with "*.".
+func (d Outside) IsWildcard() bool { return strings.HasPrefix(d.Host, "*") }
+
+// IsExactName reports whether Host is a hostname without a wildcard.
+func (d Outside) IsExactName() bool { return d.IsName() && !d.IsWildcard() }
 
 // Matches reports whether the destination includes a port of a hostname or an IP address.
 func (d Outside) Matches(host string, port uint32) bool {

@@ -14,7 +14,7 @@ import (
 // Policies holds the parts of a Workload record that come from the pod's policies.
 type Policies struct {
 	Rules, Audit        *Rules  // the enforced AccessPolicies, and what audit mode checks
-	Egress, EgressAudit *Egress // the enforced EgressPolicies, and all of them if some are in audit mode
+	Egress, EgressAudit *Egress // the enforced EgressPolicies, and those in audit mode
 
 	Plaintext, PlaintextAudit Plaintext // what the enforced AccessPolicies open, and what audit mode checks
 }

@@ -19,11 +19,14 @@ func outsideOf(rules []configv1.EgressRule, path *field.Path) (list []mesh.Outsi
 			hosts = append(hosts, r.String())
 		}
 		for _, host := range hosts {
+			d := mesh.Outside{Host: host}
+			d.ByAddress = d.IsName() && rule.Match == configv1.EgressMatchAddress
 			if len(rule.Ports) == 0 {
-				list = append(list, mesh.Outside{Host: host})
+				list = append(list, d)
 			}
 			for _, port := range rule.Ports {
-				list = append(list, mesh.Outside{Host: host, Port: uint32(port)})
+				d.Port = uint32(port)
+				list = append(list, d)
 			}
 		}
 	}
@@ -38,10 +41,14 @@ type Egress struct {
 	TooManyRules bool
 }
 
-// SumEgress combines the policies of a pod, which must be sorted by name.
+// SumEgress combines the policies of a pod, which must be sorted by name. In the audit, the audited policies replace
+// the enforced ones. Otherwise a narrower successor of a policy could not be tried.
 func SumEgress(policies []Policy) (e Egress) {
 	enforced, all := byMode(policies)
-	e.Rules, e.Audit = e.sum(enforced), e.sum(all)
+	e.Rules = e.sum(enforced)
+	if all != nil {
+		e.Audit = e.sum(all[len(enforced):])
+	}
 	return e
 }
 

@@ -73,6 +73,7 @@ func exchange(t *testing.T, from *netns.Pod, to, method, path, headers string) n
 
 // serveDNS answers every query with an alias that has the server's own address.
 func serveDNS(t *testing.T, server *netns.Pod) {
+	netns.ReplaceFile(t, "/etc/resolv.conf", "nameserver "+server.IP.String())
 	var conn net.PacketConn
 	must.NoError(t, server.Do(func() (err error) {
 		conn, err = new(net.ListenConfig).ListenPacket(t.Context(), "udp", addressOf(server, 53))

@@ -2,6 +2,7 @@
 package nameserver
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"strings"
@@ -17,25 +18,42 @@ import (
 type Zone struct {
 	mu      sync.Mutex
 	records map[string][]netip.Addr // by name, without the final dot
+	aliases map[string]string
 }
 
 // Start makes a new server the only resolver of the processes that the test starts. Their search list
 // resembles that of a pod. The test must run inside [netns.Main].
 func Start(t *testing.T) *Zone {
 	t.Helper()
-	conn, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", "127.0.0.1:53")
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address())
 	if err != nil {
 		t.Fatal(err)
 	}
-	netns.ReplaceFile(t, "/etc/resolv.conf", "nameserver 127.0.0.1\nsearch svc.test\noptions ndots:5\n")
-	return Serve(t, conn)
+	t.Cleanup(func() { _ = l.Close() })
+	conn, err := new(net.ListenConfig).ListenPacket(t.Context(), "udp", address())
+	if err != nil {
+		t.Fatal(err)
+	}
+	netns.ReplaceFile(t, "/etc/resolv.conf", "nameserver "+netns.NodeIP().String()+"\nsearch svc.test\noptions ndots:5\n")
+	z := Serve(t, conn)
+	go z.serveTCP(l)
+	return z
+}
+
+func address() string { return net.JoinHostPort(netns.NodeIP().String(), "53") }
+
+// Resolver asks the server of Start from inside a pod, over "udp" or "tcp".
+func Resolver(pod *netns.Pod, network string) *net.Resolver {
+	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return pod.DialContext(ctx, network, address())
+	}}
 }
 
 // Serve answers the queries on a socket until the test ends.
 func Serve(t *testing.T, conn net.PacketConn) *Zone {
 	t.Helper()
 	t.Cleanup(func() { _ = conn.Close() })
-	z := &Zone{records: map[string][]netip.Addr{}}
+	z := &Zone{records: map[string][]netip.Addr{}, aliases: map[string]string{}}
 	go func() { // returns when conn is closed
 		for packet := make([]byte, 1500); ; {
 			n, from, err := conn.ReadFrom(packet)
@@ -58,6 +76,13 @@ func (z *Zone) Set(name string, addresses ...string) {
 	}
 }
 
+// Alias gives a name a CNAME record. A name under svc.test stands in for an ExternalName Service.
+func (z *Zone) Alias(name, target string) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	z.aliases[name] = target
+}
+
 func (z *Zone) answer(query []byte) []byte {
 	var m dnsmessage.Message
 	if m.Unpack(query) != nil || len(m.Questions) != 1 {
@@ -67,11 +92,18 @@ func (z *Zone) answer(query []byte) []byte {
 	m.Response, m.RecursionAvailable, m.Additionals = true, true, nil
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	addresses, known := z.records[strings.ToLower(strings.TrimSuffix(q.Name.String(), "."))]
+	name := strings.ToLower(strings.TrimSuffix(q.Name.String(), "."))
+	header := dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class, TTL: 1}
+	for z.aliases[name] != "" {
+		name = z.aliases[name]
+		target := dnsmessage.MustNewName(name + ".")
+		m.Answers = append(m.Answers, dnsmessage.Resource{Header: header, Body: &dnsmessage.CNAMEResource{CNAME: target}})
+		header.Name = target
+	}
+	addresses, known := z.records[name]
 	if !known {
 		m.RCode = dnsmessage.RCodeNameError
 	}
-	header := dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class, TTL: 1}
 	for _, a := range addresses {
 		if a.Is4() && q.Type == dnsmessage.TypeA {
 			m.Answers = append(m.Answers, dnsmessage.Resource{Header: header, Body: &dnsmessage.AResource{A: a.As4()}})
