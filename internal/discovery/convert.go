@@ -149,7 +149,7 @@ func StatusToProto(ports []uint32, s fleet.Status) *discoveryv1.NodeStatus {
 	m := &discoveryv1.NodeStatus{
 		BoundPorts: ports, SvidSerial: s.SVIDSerial, IssuerKeyId: s.IssuerKeyID, SvidNotAfter: timeTo(s.SVIDNotAfter),
 		MountedRoots: s.MountedRoots, PushedRoots: s.PushedRoots, WorkloadIssuerKeyIds: s.WorkloadIssuers, EnvoyVersion: s.EnvoyVersion,
-		KnowsRules: s.KnowsRules,
+		KnowsRules: s.KnowsRules, KnowsExtensions: s.KnowsExtensions,
 	}
 	for _, c := range s.Checks {
 		m.Checks = append(m.Checks, &discoveryv1.Check{Name: c.Name, State: c.State, Reason: c.Reason, Since: timeTo(c.Since)})
@@ -170,6 +170,7 @@ func StatusFromProto(m *discoveryv1.NodeStatus) ([]uint32, fleet.Status, error) 
 		SVIDSerial: m.GetSvidSerial(), IssuerKeyID: m.GetIssuerKeyId(), SVIDNotAfter: timeFrom(m.GetSvidNotAfter()),
 		MountedRoots: slices.Clone(m.GetMountedRoots()), PushedRoots: slices.Clone(m.GetPushedRoots()),
 		WorkloadIssuers: slices.Clone(m.GetWorkloadIssuerKeyIds()), EnvoyVersion: m.GetEnvoyVersion(), KnowsRules: m.GetKnowsRules(),
+		KnowsExtensions: m.GetKnowsExtensions(),
 	}
 	for _, c := range m.GetChecks() {
 		s.Checks = append(s.Checks, fleet.Check{Name: c.GetName(), State: c.GetState(), Reason: c.GetReason(), Since: timeFrom(c.GetSince())})

@@ -57,7 +57,7 @@ func newShop(t *testing.T) (*replica, func(change func(*meshv1.Workload))) {
 	node, _ := scope.Node("node-1")
 	return r, func(change func(*meshv1.Workload)) {
 		t.Helper()
-		want := &meshv1.Workload{Uid: "shop-db", Namespace: "shop", Name: "db", Identity: "spiffe://example.org/ns/shop/sa/db", KnowsRules: true}
+		want := &meshv1.Workload{Uid: "shop-db", Namespace: "shop", Name: "db", Identity: "spiffe://example.org/ns/shop/sa/db", KnowsRules: true, KnowsExtensions: true}
 		change(want)
 		requireRecord(r, node, want.GetUid(), want)
 	}

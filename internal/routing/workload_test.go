@@ -78,7 +78,7 @@ func TestWorkloadFollowsPodAndNamespace(t *testing.T) {
 	pod.Spec.Containers = []corev1.Container{{LivenessProbe: &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Port: intstr.FromInt32(8081)}}}}}
 	update := func(f func()) { f(); r.apply(change(pod.DeepCopy(), object.Pod)) }
 	var absent *meshv1.Workload
-	want := &meshv1.Workload{Uid: "shop-cart", Namespace: "shop", Name: "cart", Identity: "spiffe://cluster.local/ns/shop/sa/cart", ProbePorts: []uint32{8081}, KnowsRules: true}
+	want := &meshv1.Workload{Uid: "shop-cart", Namespace: "shop", Name: "cart", Identity: "spiffe://cluster.local/ns/shop/sa/cart", ProbePorts: []uint32{8081}, KnowsRules: true, KnowsExtensions: true}
 
 	update(func() {})
 	requireRecord(r, node, want.Uid, absent)
@@ -124,7 +124,7 @@ func TestWorkloadOfAnExcludedRuntimeClassIsNotStrict(t *testing.T) {
 		r.apply(labelNamespace("shop", "true", mesh.MTLSStrict), change(pod, object.Pod))
 		requireRecord(r, node, "shop-"+class, &meshv1.Workload{
 			Uid: "shop-" + class, Namespace: "shop", Name: class, Identity: "spiffe://cluster.local/ns/shop/sa/" + class,
-			Exclusion: string(exclusion), Strict: exclusion == "", KnowsRules: exclusion == "",
+			Exclusion: string(exclusion), Strict: exclusion == "", KnowsRules: exclusion == "", KnowsExtensions: exclusion == "",
 		})
 	}
 }

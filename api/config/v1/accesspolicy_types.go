@@ -162,7 +162,7 @@ type AccessPolicyRule struct {
 	GRPC []GRPCAccess `json:"grpc,omitempty"`
 }
 
-// HTTPAccess matches the requests that have any of its methods and any of its paths.
+// HTTPAccess matches the requests that satisfy all of its fields.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:MinProperties=1
@@ -183,7 +183,65 @@ type HTTPAccess struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=32
 	Paths []AccessPath `json:"paths,omitempty"`
+
+	// Methods that the entry does not match.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=32
+	// +kubebuilder:validation:items:Pattern=`^[A-Z][-A-Z_]*$`
+	NotMethods []string `json:"notMethods,omitempty"`
+
+	// Paths that the entry does not match, even if paths lists them.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	NotPaths []AccessPath `json:"notPaths,omitempty"`
+
+	// Conditions on request headers. All of them must hold.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=8
+	Headers []HeaderAccess `json:"headers,omitempty"`
 }
+
+// HeaderAccess is a condition on one request header. An empty header counts as absent.
+//
+// +kubebuilder:object:generate=true
+// +kubebuilder:validation:XValidation:rule="has(self.values) || has(self.notValues)",message="list values or notValues; '*' stands for any value"
+type HeaderAccess struct {
+	// Name of the header, in any letter case. Host also stands for the authority of HTTP/2.
+	// +required
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][-A-Za-z0-9_.]*$`
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^(?i)(x-(envoy-.*|aether-.*|forwarded-client-cert)|(proxy-)?connection|keep-alive|te|transfer-encoding)$')",message="the mesh sets or removes this header, so a rule cannot check it"
+	Name string `json:"name"`
+
+	// The header must have one of these values. A "*" at the start or the end matches any text, and "*" alone
+	// requires only that the header is present.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	Values []AccessHeaderValue `json:"values,omitempty"`
+
+	// The header must be absent, or have none of these values. With "*", it must be absent.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	NotValues []AccessHeaderValue `json:"notValues,omitempty"`
+}
+
+// AccessHeaderValue is a pattern for the value of a header. It has printable ASCII characters other than commas.
+//
+// +kubebuilder:validation:MinLength=1
+// +kubebuilder:validation:MaxLength=256
+// +kubebuilder:validation:Pattern=`^([*]( *[!-)+.-~-])*|[!-)+.-~-]( *[!-)+.-~-])*( *[*])?)$`
+type AccessHeaderValue string
 
 // AccessPath is a pattern for the path of a request.
 //
@@ -210,6 +268,13 @@ type GRPCAccess struct {
 	// +kubebuilder:validation:items:MaxLength=128
 	// +kubebuilder:validation:items:Pattern=`^[A-Za-z_][A-Za-z0-9_]*$`
 	Methods []string `json:"methods,omitempty"`
+
+	// Conditions on the metadata of the call. All of them must hold.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=8
+	Headers []HeaderAccess `json:"headers,omitempty"`
 }
 
 // AnyNamespace is the namespace of an AccessSource that matches every identity in the trust domain.

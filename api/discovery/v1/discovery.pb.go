@@ -1767,9 +1767,12 @@ type NodeStatus struct {
 	// gateway's mesh client certificate, the registrar's server certificate. Lower-case hexadecimal, sorted.
 	WorkloadIssuerKeyIds []string `protobuf:"bytes,9,rep,name=workload_issuer_key_ids,json=workloadIssuerKeyIds,proto3" json:"workload_issuer_key_ids,omitempty"`
 	// The client knows the fields 14 to 19 of a mesh Workload. An agent of 0.2.0 ignores them.
-	KnowsRules    bool `protobuf:"varint,10,opt,name=knows_rules,json=knowsRules,proto3" json:"knows_rules,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KnowsRules bool `protobuf:"varint,10,opt,name=knows_rules,json=knowsRules,proto3" json:"knows_rules,omitempty"`
+	// The client knows the extended rules, plaintext ports and allow_by_address of a mesh Workload. An agent
+	// of 0.3.0 ignores them.
+	KnowsExtensions bool `protobuf:"varint,11,opt,name=knows_extensions,json=knowsExtensions,proto3" json:"knows_extensions,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -1868,6 +1871,13 @@ func (x *NodeStatus) GetWorkloadIssuerKeyIds() []string {
 func (x *NodeStatus) GetKnowsRules() bool {
 	if x != nil {
 		return x.KnowsRules
+	}
+	return false
+}
+
+func (x *NodeStatus) GetKnowsExtensions() bool {
+	if x != nil {
+		return x.KnowsExtensions
 	}
 	return false
 }
@@ -3144,7 +3154,7 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\rResourceError\x12\x19\n" +
 	"\btype_url\x18\x01 \x01(\tR\atypeUrl\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xaf\x03\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\xda\x03\n" +
 	"\n" +
 	"NodeStatus\x12\x1f\n" +
 	"\vbound_ports\x18\x01 \x03(\rR\n" +
@@ -3160,7 +3170,8 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\x17workload_issuer_key_ids\x18\t \x03(\tR\x14workloadIssuerKeyIds\x12\x1f\n" +
 	"\vknows_rules\x18\n" +
 	" \x01(\bR\n" +
-	"knowsRules\"{\n" +
+	"knowsRules\x12)\n" +
+	"\x10knows_extensions\x18\v \x01(\bR\x0fknowsExtensions\"{\n" +
 	"\x05Check\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +

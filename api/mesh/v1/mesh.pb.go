@@ -336,6 +336,12 @@ type Workload struct {
 	DefaultDeny bool `protobuf:"varint,19,opt,name=default_deny,json=defaultDeny,proto3" json:"default_deny,omitempty"`
 	// The controller knows the fields 14 to 19. Without this, their absence lifts no restriction.
 	KnowsRules bool `protobuf:"varint,20,opt,name=knows_rules,json=knowsRules,proto3" json:"knows_rules,omitempty"`
+	// These replace rules and audit if a rule has a condition that an agent of 0.3.0 would ignore. The older
+	// fields then omit such allow rules, and have such deny rules without those conditions.
+	ExtendedRules *Rules `protobuf:"bytes,50,opt,name=extended_rules,json=extendedRules,proto3" json:"extended_rules,omitempty"`
+	ExtendedAudit *Rules `protobuf:"bytes,51,opt,name=extended_audit,json=extendedAudit,proto3" json:"extended_audit,omitempty"`
+	// The controller knows the fields above 20, and the fields of the policies that they come from.
+	KnowsExtensions bool `protobuf:"varint,52,opt,name=knows_extensions,json=knowsExtensions,proto3" json:"knows_extensions,omitempty"`
 	// The connections without an identity that the pod accepts even in strict mode.
 	Plaintext []*PlaintextGrant `protobuf:"bytes,21,rep,name=plaintext,proto3" json:"plaintext,omitempty"`
 	// The same once the AccessPolicies in audit mode are enforced. Empty if audit is absent.
@@ -517,6 +523,27 @@ func (x *Workload) GetKnowsRules() bool {
 	return false
 }
 
+func (x *Workload) GetExtendedRules() *Rules {
+	if x != nil {
+		return x.ExtendedRules
+	}
+	return nil
+}
+
+func (x *Workload) GetExtendedAudit() *Rules {
+	if x != nil {
+		return x.ExtendedAudit
+	}
+	return nil
+}
+
+func (x *Workload) GetKnowsExtensions() bool {
+	if x != nil {
+		return x.KnowsExtensions
+	}
+	return false
+}
+
 func (x *Workload) GetPlaintext() []*PlaintextGrant {
 	if x != nil {
 		return x.Plaintext
@@ -597,7 +624,7 @@ type Rules struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by principal and port.
 	Grants []*Grant `protobuf:"bytes,1,rep,name=grants,proto3" json:"grants,omitempty"`
-	// Each has requests.
+	// Each has a condition that a grant cannot express.
 	Allow         []*Rule `protobuf:"bytes,2,rep,name=allow,proto3" json:"allow,omitempty"`
 	Deny          []*Rule `protobuf:"bytes,3,rep,name=deny,proto3" json:"deny,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -665,7 +692,9 @@ type Rule struct {
 	// Empty means all ports. Not empty if the rule has requests.
 	Ports []uint32 `protobuf:"varint,3,rep,packed,name=ports,proto3" json:"ports,omitempty"`
 	// Empty means all requests and connections.
-	Requests      []*RequestMatch `protobuf:"bytes,4,rep,name=requests,proto3" json:"requests,omitempty"`
+	Requests []*RequestMatch `protobuf:"bytes,4,rep,name=requests,proto3" json:"requests,omitempty"`
+	// The callers that the rule does not match, as in Grant.
+	NotPrincipals []string `protobuf:"bytes,50,rep,name=not_principals,json=notPrincipals,proto3" json:"not_principals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -728,13 +757,23 @@ func (x *Rule) GetRequests() []*RequestMatch {
 	return nil
 }
 
-// RequestMatch matches the HTTP requests that have any of its methods and any of its paths.
+func (x *Rule) GetNotPrincipals() []string {
+	if x != nil {
+		return x.NotPrincipals
+	}
+	return nil
+}
+
+// RequestMatch matches the HTTP requests that satisfy all of its fields.
 type RequestMatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty means all methods.
 	Methods []string `protobuf:"bytes,1,rep,name=methods,proto3" json:"methods,omitempty"`
 	// Patterns as in an AccessPolicy. Empty means all paths.
-	Paths         []string `protobuf:"bytes,2,rep,name=paths,proto3" json:"paths,omitempty"`
+	Paths         []string       `protobuf:"bytes,2,rep,name=paths,proto3" json:"paths,omitempty"`
+	NotMethods    []string       `protobuf:"bytes,3,rep,name=not_methods,json=notMethods,proto3" json:"not_methods,omitempty"`
+	NotPaths      []string       `protobuf:"bytes,4,rep,name=not_paths,json=notPaths,proto3" json:"not_paths,omitempty"`
+	Headers       []*HeaderMatch `protobuf:"bytes,5,rep,name=headers,proto3" json:"headers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -783,6 +822,90 @@ func (x *RequestMatch) GetPaths() []string {
 	return nil
 }
 
+func (x *RequestMatch) GetNotMethods() []string {
+	if x != nil {
+		return x.NotMethods
+	}
+	return nil
+}
+
+func (x *RequestMatch) GetNotPaths() []string {
+	if x != nil {
+		return x.NotPaths
+	}
+	return nil
+}
+
+func (x *RequestMatch) GetHeaders() []*HeaderMatch {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
+// HeaderMatch is a condition on a request header. At least one list is not empty.
+type HeaderMatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In lower case.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Patterns as in an AccessPolicy.
+	Values        []string `protobuf:"bytes,2,rep,name=values,proto3" json:"values,omitempty"`
+	NotValues     []string `protobuf:"bytes,3,rep,name=not_values,json=notValues,proto3" json:"not_values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeaderMatch) Reset() {
+	*x = HeaderMatch{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeaderMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeaderMatch) ProtoMessage() {}
+
+func (x *HeaderMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeaderMatch.ProtoReflect.Descriptor instead.
+func (*HeaderMatch) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *HeaderMatch) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *HeaderMatch) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+func (x *HeaderMatch) GetNotValues() []string {
+	if x != nil {
+		return x.NotValues
+	}
+	return nil
+}
+
 // Egress is the sum of the EgressPolicies that select a pod. Other outside destinations are denied.
 type Egress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -796,7 +919,7 @@ type Egress struct {
 
 func (x *Egress) Reset() {
 	*x = Egress{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +931,7 @@ func (x *Egress) String() string {
 func (*Egress) ProtoMessage() {}
 
 func (x *Egress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +944,7 @@ func (x *Egress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Egress.ProtoReflect.Descriptor instead.
 func (*Egress) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Egress) GetAllow() []*Outside {
@@ -851,7 +974,7 @@ type Outside struct {
 
 func (x *Outside) Reset() {
 	*x = Outside{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -863,7 +986,7 @@ func (x *Outside) String() string {
 func (*Outside) ProtoMessage() {}
 
 func (x *Outside) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +999,7 @@ func (x *Outside) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outside.ProtoReflect.Descriptor instead.
 func (*Outside) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Outside) GetHost() string {
@@ -904,7 +1027,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +1039,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1052,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Access) GetGrants() []*Grant {
@@ -953,7 +1076,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +1088,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +1101,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Grant) GetPrincipal() string {
@@ -1007,7 +1130,7 @@ type Enrollment struct {
 
 func (x *Enrollment) Reset() {
 	*x = Enrollment{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1142,7 @@ func (x *Enrollment) String() string {
 func (*Enrollment) ProtoMessage() {}
 
 func (x *Enrollment) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1155,7 @@ func (x *Enrollment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrollment.ProtoReflect.Descriptor instead.
 func (*Enrollment) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Enrollment) GetMeshed() bool {
@@ -1091,7 +1214,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1226,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1239,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Service) GetNamespace() string {
@@ -1232,7 +1355,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1367,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1380,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Port) GetPort() uint32 {
@@ -1329,7 +1452,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1464,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1477,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Endpoint) GetIp() string {
@@ -1461,7 +1584,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1596,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1609,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Topology) GetZone() string {
@@ -1519,7 +1642,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1654,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1667,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Peer) GetIp() string {
@@ -1619,7 +1742,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\n" +
 	"RoutedPort\x12-\n" +
 	"\x04port\x18\x01 \x01(\v2\x19.coxswain.mesh.v1.PortRefR\x04port\x125\n" +
-	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xa0\a\n" +
+	"\bbackends\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.PortRefR\bbackends\"\xcb\b\n" +
 	"\bWorkload\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
@@ -1646,6 +1769,9 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\fdefault_deny\x18\x13 \x01(\bR\vdefaultDeny\x12\x1f\n" +
 	"\vknows_rules\x18\x14 \x01(\bR\n" +
 	"knowsRules\x12>\n" +
+	"\x0eextended_rules\x182 \x01(\v2\x17.coxswain.mesh.v1.RulesR\rextendedRules\x12>\n" +
+	"\x0eextended_audit\x183 \x01(\v2\x17.coxswain.mesh.v1.RulesR\rextendedAudit\x12)\n" +
+	"\x10knows_extensions\x184 \x01(\bR\x0fknowsExtensions\x12>\n" +
 	"\tplaintext\x18\x15 \x03(\v2 .coxswain.mesh.v1.PlaintextGrantR\tplaintext\x12I\n" +
 	"\x0fplaintext_audit\x18\x16 \x03(\v2 .coxswain.mesh.v1.PlaintextGrantR\x0eplaintextAudit\x12!\n" +
 	"\faudit_labels\x18( \x03(\tR\vauditLabels\"<\n" +
@@ -1655,17 +1781,27 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x05Rules\x12/\n" +
 	"\x06grants\x18\x01 \x03(\v2\x17.coxswain.mesh.v1.GrantR\x06grants\x12,\n" +
 	"\x05allow\x18\x02 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x05allow\x12*\n" +
-	"\x04deny\x18\x03 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x04deny\"\x8c\x01\n" +
+	"\x04deny\x18\x03 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x04deny\"\xb3\x01\n" +
 	"\x04Rule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"principals\x18\x02 \x03(\tR\n" +
 	"principals\x12\x14\n" +
 	"\x05ports\x18\x03 \x03(\rR\x05ports\x12:\n" +
-	"\brequests\x18\x04 \x03(\v2\x1e.coxswain.mesh.v1.RequestMatchR\brequests\">\n" +
+	"\brequests\x18\x04 \x03(\v2\x1e.coxswain.mesh.v1.RequestMatchR\brequests\x12%\n" +
+	"\x0enot_principals\x182 \x03(\tR\rnotPrincipals\"\xb5\x01\n" +
 	"\fRequestMatch\x12\x18\n" +
 	"\amethods\x18\x01 \x03(\tR\amethods\x12\x14\n" +
-	"\x05paths\x18\x02 \x03(\tR\x05paths\"~\n" +
+	"\x05paths\x18\x02 \x03(\tR\x05paths\x12\x1f\n" +
+	"\vnot_methods\x18\x03 \x03(\tR\n" +
+	"notMethods\x12\x1b\n" +
+	"\tnot_paths\x18\x04 \x03(\tR\bnotPaths\x127\n" +
+	"\aheaders\x18\x05 \x03(\v2\x1d.coxswain.mesh.v1.HeaderMatchR\aheaders\"X\n" +
+	"\vHeaderMatch\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\x12\x1d\n" +
+	"\n" +
+	"not_values\x18\x03 \x03(\tR\tnotValues\"~\n" +
 	"\x06Egress\x12/\n" +
 	"\x05allow\x18\x01 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x05allow\x12C\n" +
 	"\x10allow_by_address\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x0eallowByAddress\"1\n" +
@@ -1746,7 +1882,7 @@ func file_api_mesh_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_api_mesh_v1_mesh_proto_rawDescData
 }
 
-var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_api_mesh_v1_mesh_proto_goTypes = []any{
 	(*Settings)(nil),       // 0: coxswain.mesh.v1.Settings
 	(*Telemetry)(nil),      // 1: coxswain.mesh.v1.Telemetry
@@ -1757,43 +1893,47 @@ var file_api_mesh_v1_mesh_proto_goTypes = []any{
 	(*Rules)(nil),          // 6: coxswain.mesh.v1.Rules
 	(*Rule)(nil),           // 7: coxswain.mesh.v1.Rule
 	(*RequestMatch)(nil),   // 8: coxswain.mesh.v1.RequestMatch
-	(*Egress)(nil),         // 9: coxswain.mesh.v1.Egress
-	(*Outside)(nil),        // 10: coxswain.mesh.v1.Outside
-	(*Access)(nil),         // 11: coxswain.mesh.v1.Access
-	(*Grant)(nil),          // 12: coxswain.mesh.v1.Grant
-	(*Enrollment)(nil),     // 13: coxswain.mesh.v1.Enrollment
-	(*Service)(nil),        // 14: coxswain.mesh.v1.Service
-	(*Port)(nil),           // 15: coxswain.mesh.v1.Port
-	(*Endpoint)(nil),       // 16: coxswain.mesh.v1.Endpoint
-	(*Topology)(nil),       // 17: coxswain.mesh.v1.Topology
-	(*Peer)(nil),           // 18: coxswain.mesh.v1.Peer
+	(*HeaderMatch)(nil),    // 9: coxswain.mesh.v1.HeaderMatch
+	(*Egress)(nil),         // 10: coxswain.mesh.v1.Egress
+	(*Outside)(nil),        // 11: coxswain.mesh.v1.Outside
+	(*Access)(nil),         // 12: coxswain.mesh.v1.Access
+	(*Grant)(nil),          // 13: coxswain.mesh.v1.Grant
+	(*Enrollment)(nil),     // 14: coxswain.mesh.v1.Enrollment
+	(*Service)(nil),        // 15: coxswain.mesh.v1.Service
+	(*Port)(nil),           // 16: coxswain.mesh.v1.Port
+	(*Endpoint)(nil),       // 17: coxswain.mesh.v1.Endpoint
+	(*Topology)(nil),       // 18: coxswain.mesh.v1.Topology
+	(*Peer)(nil),           // 19: coxswain.mesh.v1.Peer
 }
 var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
 	2,  // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
 	2,  // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
-	13, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
-	11, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
+	14, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
+	12, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
 	6,  // 4: coxswain.mesh.v1.Workload.rules:type_name -> coxswain.mesh.v1.Rules
 	6,  // 5: coxswain.mesh.v1.Workload.audit:type_name -> coxswain.mesh.v1.Rules
-	9,  // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
-	9,  // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
-	5,  // 8: coxswain.mesh.v1.Workload.plaintext:type_name -> coxswain.mesh.v1.PlaintextGrant
-	5,  // 9: coxswain.mesh.v1.Workload.plaintext_audit:type_name -> coxswain.mesh.v1.PlaintextGrant
-	12, // 10: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
-	7,  // 11: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
-	7,  // 12: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
-	8,  // 13: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
-	10, // 14: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
-	10, // 15: coxswain.mesh.v1.Egress.allow_by_address:type_name -> coxswain.mesh.v1.Outside
-	12, // 16: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
-	15, // 17: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
-	16, // 18: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	16, // 19: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	10, // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
+	10, // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
+	6,  // 8: coxswain.mesh.v1.Workload.extended_rules:type_name -> coxswain.mesh.v1.Rules
+	6,  // 9: coxswain.mesh.v1.Workload.extended_audit:type_name -> coxswain.mesh.v1.Rules
+	5,  // 10: coxswain.mesh.v1.Workload.plaintext:type_name -> coxswain.mesh.v1.PlaintextGrant
+	5,  // 11: coxswain.mesh.v1.Workload.plaintext_audit:type_name -> coxswain.mesh.v1.PlaintextGrant
+	13, // 12: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
+	7,  // 13: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
+	7,  // 14: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
+	8,  // 15: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
+	9,  // 16: coxswain.mesh.v1.RequestMatch.headers:type_name -> coxswain.mesh.v1.HeaderMatch
+	11, // 17: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
+	11, // 18: coxswain.mesh.v1.Egress.allow_by_address:type_name -> coxswain.mesh.v1.Outside
+	13, // 19: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
+	16, // 20: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
+	17, // 21: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	17, // 22: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_api_mesh_v1_mesh_proto_init() }
@@ -1801,14 +1941,14 @@ func file_api_mesh_v1_mesh_proto_init() {
 	if File_api_mesh_v1_mesh_proto != nil {
 		return
 	}
-	file_api_mesh_v1_mesh_proto_msgTypes[14].OneofWrappers = []any{}
+	file_api_mesh_v1_mesh_proto_msgTypes[15].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_mesh_v1_mesh_proto_rawDesc), len(file_api_mesh_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

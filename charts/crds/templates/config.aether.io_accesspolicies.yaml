@@ -268,6 +268,67 @@ spec:
                       items:
                         description: GRPCAccess matches calls to one gRPC service.
                         properties:
+                          headers:
+                            description: Conditions on the metadata of the call. All
+                              of them must hold.
+                            items:
+                              description: HeaderAccess is a condition on one request
+                                header. An empty header counts as absent.
+                              properties:
+                                name:
+                                  description: Name of the header, in any letter case.
+                                    Host also stands for the authority of HTTP/2.
+                                  maxLength: 64
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
+                                  type: string
+                                  x-kubernetes-validations:
+                                  - message: the mesh sets or removes this header,
+                                      so a rule cannot check it
+                                    rule: '!self.matches(''^(?i)(x-(envoy-.*|aether-.*|forwarded-client-cert)|(proxy-)?connection|keep-alive|te|transfer-encoding)$'')'
+                                notValues:
+                                  description: The header must be absent, or have
+                                    none of these values. With "*", it must be absent.
+                                  items:
+                                    description: AccessHeaderValue is a pattern for
+                                      the value of a header. It has printable ASCII
+                                      characters other than commas.
+                                    maxLength: 256
+                                    minLength: 1
+                                    pattern: ^([*]( *[!-)+.-~-])*|[!-)+.-~-]( *[!-)+.-~-])*(
+                                      *[*])?)$
+                                    type: string
+                                  maxItems: 16
+                                  minItems: 1
+                                  type: array
+                                  x-kubernetes-list-type: set
+                                values:
+                                  description: |-
+                                    The header must have one of these values. A "*" at the start or the end matches any text, and "*" alone
+                                    requires only that the header is present.
+                                  items:
+                                    description: AccessHeaderValue is a pattern for
+                                      the value of a header. It has printable ASCII
+                                      characters other than commas.
+                                    maxLength: 256
+                                    minLength: 1
+                                    pattern: ^([*]( *[!-)+.-~-])*|[!-)+.-~-]( *[!-)+.-~-])*(
+                                      *[*])?)$
+                                    type: string
+                                  maxItems: 16
+                                  minItems: 1
+                                  type: array
+                                  x-kubernetes-list-type: set
+                              required:
+                              - name
+                              type: object
+                              x-kubernetes-validations:
+                              - message: list values or notValues; '*' stands for
+                                  any value
+                                rule: has(self.values) || has(self.notValues)
+                            maxItems: 8
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: atomic
                           methods:
                             description: Methods of the service. If absent, all of
                               them match.
@@ -295,10 +356,71 @@ spec:
                     http:
                       description: HTTP requests.
                       items:
-                        description: HTTPAccess matches the requests that have any
-                          of its methods and any of its paths.
+                        description: HTTPAccess matches the requests that satisfy
+                          all of its fields.
                         minProperties: 1
                         properties:
+                          headers:
+                            description: Conditions on request headers. All of them
+                              must hold.
+                            items:
+                              description: HeaderAccess is a condition on one request
+                                header. An empty header counts as absent.
+                              properties:
+                                name:
+                                  description: Name of the header, in any letter case.
+                                    Host also stands for the authority of HTTP/2.
+                                  maxLength: 64
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
+                                  type: string
+                                  x-kubernetes-validations:
+                                  - message: the mesh sets or removes this header,
+                                      so a rule cannot check it
+                                    rule: '!self.matches(''^(?i)(x-(envoy-.*|aether-.*|forwarded-client-cert)|(proxy-)?connection|keep-alive|te|transfer-encoding)$'')'
+                                notValues:
+                                  description: The header must be absent, or have
+                                    none of these values. With "*", it must be absent.
+                                  items:
+                                    description: AccessHeaderValue is a pattern for
+                                      the value of a header. It has printable ASCII
+                                      characters other than commas.
+                                    maxLength: 256
+                                    minLength: 1
+                                    pattern: ^([*]( *[!-)+.-~-])*|[!-)+.-~-]( *[!-)+.-~-])*(
+                                      *[*])?)$
+                                    type: string
+                                  maxItems: 16
+                                  minItems: 1
+                                  type: array
+                                  x-kubernetes-list-type: set
+                                values:
+                                  description: |-
+                                    The header must have one of these values. A "*" at the start or the end matches any text, and "*" alone
+                                    requires only that the header is present.
+                                  items:
+                                    description: AccessHeaderValue is a pattern for
+                                      the value of a header. It has printable ASCII
+                                      characters other than commas.
+                                    maxLength: 256
+                                    minLength: 1
+                                    pattern: ^([*]( *[!-)+.-~-])*|[!-)+.-~-]( *[!-)+.-~-])*(
+                                      *[*])?)$
+                                    type: string
+                                  maxItems: 16
+                                  minItems: 1
+                                  type: array
+                                  x-kubernetes-list-type: set
+                              required:
+                              - name
+                              type: object
+                              x-kubernetes-validations:
+                              - message: list values or notValues; '*' stands for
+                                  any value
+                                rule: has(self.values) || has(self.notValues)
+                            maxItems: 8
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: atomic
                           methods:
                             description: Methods in upper case. If absent, all methods
                               match.
@@ -307,6 +429,30 @@ spec:
                               pattern: ^[A-Z][-A-Z_]*$
                               type: string
                             maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: set
+                          notMethods:
+                            description: Methods that the entry does not match.
+                            items:
+                              maxLength: 32
+                              pattern: ^[A-Z][-A-Z_]*$
+                              type: string
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-list-type: set
+                          notPaths:
+                            description: Paths that the entry does not match, even
+                              if paths lists them.
+                            items:
+                              description: AccessPath is a pattern for the path of
+                                a request.
+                              maxLength: 256
+                              minLength: 1
+                              pattern: ^(/([.]*([-A-Za-z0-9_~!$&()+,=@]|%[2-9A-Fa-f][0-9A-Fa-f])[.:]*)+|/[{][A-Za-z0-9_-]+[}])*(/[*]?)?$
+                              type: string
+                            maxItems: 32
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: set

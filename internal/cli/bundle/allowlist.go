@@ -26,7 +26,7 @@ var plainFields = set(`
 
 	action additionalClasses addressHeader algorithms allow annotationPrefix audiences cidrs cipherSuites claim clientAuthentication
 	contentType contentTypes cookieDomain deny dialect domain fromCookie fromHeader header headersWithUnderscores identityHeaders
-	idle listFormat methods minVersion paths pattern per realm redirectScheme requestHeaders responseHeaders routeScopes sameSite
+	idle listFormat methods minVersion notMethods notPaths paths pattern per realm redirectScheme requestHeaders responseHeaders routeScopes sameSite
 	scopes serverName source strictTransportSecurity trustedCIDRs unit upgrades userHeader
 	noAuthPaths noTLSRedirectPaths satisfy signInParameter
 
@@ -43,7 +43,7 @@ var plainFields = set(`
 
 // looseFields are the plainFields whose valid values can have a space, = or @. In the other fields, these
 // characters show a misplaced value, such as a whole header in place of its name.
-var looseFields = set(`value values path paths pattern realm contentType contentTypes strictTransportSecurity image audiences dir`)
+var looseFields = set(`value values path paths notPaths pattern realm contentType contentTypes strictTransportSecurity image audiences dir`)
 
 // urlFields hold URLs or paths, which remain without their user information, query and fragment.
 var urlFields = set(`url uri issuer discoveryURL signInURL postLogoutURL authorizationEndpoint endSessionEndpoint

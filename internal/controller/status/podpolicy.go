@@ -26,7 +26,7 @@ func (in *inputs) observePodPolicy(agents Observer, conditions *[]metav1.Conditi
 		switch v := agents.Verdict(r.Scope, r.Resources, 0); {
 		case !v.IsLive():
 			lagging = append(lagging, node)
-		case r.NeedsRules && v.WithoutRules > 0:
+		case r.NeedsRules && v.WithoutRules > 0, r.NeedsExtensions && v.WithoutExtensions > 0:
 			lagging = append(lagging, node+" (too old for this policy)")
 		}
 	}

@@ -30,11 +30,12 @@ func TestAccessPolicyIsAppliedOnceEveryAgentEnforcesIt(t *testing.T) {
 		engine.Update([]routing.Status{{
 			Key: object.Key{Kind: object.AccessPolicy, Namespace: "shop", Name: "db"}, Generation: 1,
 			Value:        &configv1.AccessPolicyStatus{Conditions: []metav1.Condition{{Type: configv1.AccessPolicyApplied, Status: metav1.ConditionUnknown}}},
-			Requirements: []routing.Requirement{{Scope: node, NeedsRules: true}},
+			Requirements: []routing.Requirement{{Scope: node, NeedsRules: true, NeedsExtensions: true}},
 		}})
 		const waiting = "applied on 0 of 1 nodes; waiting for the agents on node-1"
 		require(fleet.Verdict{}, metav1.ConditionFalse, waiting) // no agent is connected
 		require(fleet.Verdict{Total: 1}, metav1.ConditionFalse, waiting)
+		require(fleet.Verdict{Total: 1, Live: 1, WithoutExtensions: 1}, metav1.ConditionFalse, waiting+" (too old for this policy)")
 		require(fleet.Verdict{Total: 1, Live: 1, WithoutRules: 1}, metav1.ConditionFalse, waiting+" (too old for this policy)")
 		require(fleet.Verdict{Total: 1, Live: 1}, metav1.ConditionTrue, "applied to all selected pods that are in the mesh")
 	})

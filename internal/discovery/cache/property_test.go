@@ -205,7 +205,7 @@ func TestProxiesConvergeOnCacheContents(t *testing.T) {
 		}
 		for n, r := range model {
 			v := w.Verdict(pool, []resource.Name{n}, 0)
-			want := fleet.Verdict{Total: len(clients), Live: len(clients), WithoutRules: len(clients), At: v.At}
+			want := fleet.Verdict{Total: len(clients), Live: len(clients), WithoutRules: len(clients), WithoutExtensions: len(clients), At: v.At}
 			if bad(r) {
 				want.Live = 0
 				for _, c := range clients {

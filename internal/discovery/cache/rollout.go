@@ -155,6 +155,9 @@ func (c *Cache) verdict(s scope.Scope, names []resource.Name, port uint32, local
 		if v.Total++; !p.status.KnowsRules {
 			v.WithoutRules++
 		}
+		if !p.status.KnowsExtensions {
+			v.WithoutExtensions++
+		}
 		runs, rejects := present && p.reached() >= need && !p.warming(names) && !p.holdsRejected(names), false
 		for _, n := range names {
 			if len(p.rejected) > 0 && p.rejects(n) {

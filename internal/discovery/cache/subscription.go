@@ -248,7 +248,7 @@ func (s *Subscription) startDeadline() {
 
 func sameStatus(a, b fleet.Status) bool {
 	return a.SVIDSerial == b.SVIDSerial && a.IssuerKeyID == b.IssuerKeyID && a.SVIDNotAfter.Equal(b.SVIDNotAfter) &&
-		a.EnvoyVersion == b.EnvoyVersion && a.KnowsRules == b.KnowsRules && slices.Equal(a.WorkloadIssuers, b.WorkloadIssuers) &&
+		a.EnvoyVersion == b.EnvoyVersion && a.KnowsRules == b.KnowsRules && a.KnowsExtensions == b.KnowsExtensions && slices.Equal(a.WorkloadIssuers, b.WorkloadIssuers) &&
 		slices.Equal(a.MountedRoots, b.MountedRoots) && slices.Equal(a.PushedRoots, b.PushedRoots) &&
 		slices.EqualFunc(a.Checks, b.Checks, func(x, y fleet.Check) bool {
 			return x.Name == y.Name && x.State == y.State && x.Reason == y.Reason && x.Since.Equal(y.Since)

@@ -88,7 +88,7 @@ func (v *supervisor) report(now time.Time) {
 		pushed = slices.DeleteFunc(pushed, func(root string) bool { return !slices.Contains(inEnvoy, root) })
 	}
 	m := discovery.StatusToProto(v.observed.BoundPorts, fleet.Status{
-		KnowsRules:   true,
+		KnowsRules: true, KnowsExtensions: true,
 		EnvoyVersion: v.observed.EnvoyVersion, SVIDSerial: s.svid.Serial(), IssuerKeyID: s.svid.IssuerKeyID(), SVIDNotAfter: s.svid.NotAfter(),
 		MountedRoots: mounted, PushedRoots: pushed, WorkloadIssuers: v.observed.Mesh.Issuers, Checks: v.State().Checks,
 	})

@@ -1,6 +1,8 @@
 package hcm
 
 import (
+	"slices"
+
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
@@ -119,6 +121,17 @@ func MeshHTTP2() *corev3.Http2ProtocolOptions {
 // savedHeaders returns the request headers that are overwritten before the HTTP filters run. The early
 // mutation saves the client's values, and a filter restores them.
 func savedHeaders() []string { return []string{forwardedProto, "upgrade"} }
+
+// ClientHeader returns the name under which AccessPolicies find a header of the client.
+func ClientHeader(name string) string {
+	switch {
+	case name == mesh.HostHeader:
+		return ":authority"
+	case slices.Contains(savedHeaders(), name):
+		return savedPrefix + name
+	}
+	return name
+}
 
 func (p Pod) earlyMutations() []*mutationv3.HeaderMutation {
 	var list []*mutationv3.HeaderMutation

@@ -5,6 +5,8 @@ import (
 
 	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
+
+	"aether.io/aether/internal/envoy/wire"
 )
 
 type (
@@ -41,6 +43,14 @@ func (b *builder) rule(when *predicate, chain string) *rule {
 
 func not(p *predicate) *predicate {
 	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_NotMatcher{NotMatcher: p}}
+}
+
+// noneOf returns nil, which is always true, for an empty list.
+func noneOf(list []*predicate) *predicate {
+	if len(list) == 0 {
+		return nil
+	}
+	return not(wire.AnyOf(list...))
 }
 
 func exact(value string) *matchv3.StringMatcher {

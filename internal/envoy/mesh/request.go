@@ -70,7 +70,7 @@ func (m requestMatcher) decide(r *mesh.Rules) *matchv3.Matcher {
 		otherUpgrade := wire.AllOf(matches(m.upgrade, wire.MatcherRegex(`\C+`)), not(matches(m.upgrade, anyCase("websocket"))))
 		only(wire.AnyOf(matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
 	}
-	if slices.ContainsFunc(requests, func(r mesh.RequestMatch) bool { return len(r.Paths) > 0 }) {
+	if slices.ContainsFunc(requests, mesh.RequestMatch.ReadsPath) {
 		only(wire.AllOf(not(m.hasPath(plainPath)), wire.AnyOf(not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath))), mesh.MethodOnly)
 	}
 	return m.orDeny(append(entries, m.entries(r, mesh.Visible)...))
@@ -112,7 +112,7 @@ func (m requestMatcher) action(name string, action rbacconfigv3.RBAC_Action) *ma
 
 func (m requestMatcher) from(r mesh.Rule) *predicate {
 	via := func(in callInputs) *predicate {
-		return wire.AllOf(cmp.Or(wire.AnyOf(each(r.Ports, in.isPort)...), in.anyPort), wire.AnyOf(each(r.Principals, in.isCaller)...))
+		return wire.AllOf(cmp.Or(wire.AnyOf(each(r.Ports, in.isPort)...), in.anyPort), wire.AnyOf(each(r.Principals, in.isCaller)...), noneOf(each(r.NotPrincipals, in.isCaller)))
 	}
 	return wire.AnyOf(via(m.direct), via(m.relayed))
 }
@@ -131,15 +131,48 @@ func (m requestMatcher) mayMatch(list []mesh.RequestMatch, deny bool) *predicate
 
 // requests returns nil if the list matches all requests.
 func (m requestMatcher) requests(list []mesh.RequestMatch, deny bool) *predicate {
-	method := exact
-	if deny {
-		method = anyCase
-	}
 	return wire.AnyOf(each(list, func(r mesh.RequestMatch) *predicate {
 		return wire.AllOf(
-			wire.AnyOf(each(r.Methods, func(name string) *predicate { return matches(m.method, method(name)) })...),
-			wire.AnyOf(each(r.Paths, func(p mesh.PathPattern) *predicate { return m.hasPath(p.Expression(deny)) })...))
+			wire.AnyOf(m.methods(r.Methods, deny)...), noneOf(m.methods(r.NotMethods, !deny)),
+			wire.AnyOf(m.paths(r.Paths, deny)...), noneOf(m.paths(r.NotPaths, !deny)),
+			wire.AllOf(each(r.Headers, func(h mesh.HeaderMatch) *predicate { return m.header(h, deny) })...))
 	})...)
+}
+
+func (m requestMatcher) methods(names []string, anySpelling bool) []*predicate {
+	method := exact
+	if anySpelling {
+		method = anyCase
+	}
+	return each(names, func(name string) *predicate { return matches(m.method, method(name)) })
+}
+
+func (m requestMatcher) paths(patterns []mesh.PathPattern, anySpelling bool) []*predicate {
+	return each(patterns, func(p mesh.PathPattern) *predicate { return m.hasPath(p.Expression(anySpelling)) })
+}
+
+// header translates [mesh.HeaderMatch.Matches]. An absent header matches no expression.
+func (m requestMatcher) header(h mesh.HeaderMatch, deny bool) *predicate {
+	in := m.b.MatcherExtension("header", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: hcm.ClientHeader(h.Name)})
+	has := func(patterns []mesh.HeaderPattern, possibly bool) *predicate {
+		value := matches(in, wire.MatcherRegex(h.Expression(patterns, possibly)))
+		if h.Name != mesh.HostHeader {
+			return value
+		}
+		wellFormed := matches(in, wire.MatcherRegex(mesh.WellFormedHost))
+		if possibly {
+			return wire.AnyOf(value, not(wellFormed))
+		}
+		return wire.AllOf(value, wellFormed)
+	}
+	var all []*predicate
+	if len(h.Values) > 0 {
+		all = append(all, has(h.Values, deny))
+	}
+	if len(h.NotValues) > 0 {
+		all = append(all, not(has(h.NotValues, !deny)))
+	}
+	return wire.AllOf(all...)
 }
 
 // hasPath ignores the query. \C also matches bytes that are not UTF-8.

@@ -54,6 +54,8 @@ type Status struct {
 	Checks          []Check  `json:"checks,omitempty"`
 	// KnowsRules means that the client reads the rules of a Workload record, which 0.2.0 ignores.
 	KnowsRules bool `json:"knowsRules,omitempty"`
+	// KnowsExtensions means that it also reads the fields that 0.3.0 ignores.
+	KnowsExtensions bool `json:"knowsExtensions,omitempty"`
 }
 
 // Check is one of a proxy's own health checks.
@@ -91,14 +93,15 @@ const (
 
 // Verdict reports whether the proxies of a scope serve a set of resources.
 type Verdict struct {
-	Total        int              // responsive proxies: connected and not lagging
-	Live         int              // responsive proxies that serve all the resources
-	Refusing     int              // responsive proxies that reject one of the resources
-	WithoutRules int              // responsive proxies without Status.KnowsRules
-	Refused      []ProxyRejection // rejections, sorted, at most 10
-	Laggards     []Laggard        // proxies excluded from Total, sorted, at most 10
-	Unbound      []Laggard        // proxies that have the resources but have not bound the port, at most 10
-	At           time.Time        // time of the observation
+	Total             int              // responsive proxies: connected and not lagging
+	Live              int              // responsive proxies that serve all the resources
+	Refusing          int              // responsive proxies that reject one of the resources
+	WithoutRules      int              // responsive proxies without Status.KnowsRules
+	WithoutExtensions int              // responsive proxies without Status.KnowsExtensions
+	Refused           []ProxyRejection // rejections, sorted, at most 10
+	Laggards          []Laggard        // proxies excluded from Total, sorted, at most 10
+	Unbound           []Laggard        // proxies that have the resources but have not bound the port, at most 10
+	At                time.Time        // time of the observation
 }
 
 // IsLive reports whether there is at least one responsive proxy, and all responsive proxies serve the

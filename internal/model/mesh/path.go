@@ -20,8 +20,12 @@ const (
 	rest      = `[^?]*`
 	// ignored is what some servers remove from the end of a segment: spaces and parameters.
 	ignored = `(?:` + encoded + `20)*(?:` + semicolon + `[^/?]*)?`
-	// plainByte is a byte that is no separator, query or percent sign, however often it is decoded.
-	plainByte = `(?:[^/\\?%;]|%(?:2[1246-9a-e]|3[acde]|40|5[bdef]|60|7[b-e]|[89a-f][0-9a-f]))`
+	// escapeByte can continue an escape after a percent sign. Some servers also decode %uXXXX.
+	escapeByte = `[0-9a-fu]`
+	// plainByte is any other byte that is no separator, query or percent sign, however often it is decoded.
+	plainByte = `(?:[^/\\?%;0-9a-fu]|` + encoded + `(?:2[1246-9a-e]|3[acde]|40|5[bdef]|60|7[b-e]|[89a-f][0-9a-f]))`
+	// percent is an encoded percent sign. It starts no escape unless an escapeByte follows.
+	percent = `(?:` + encoded + `25` + escapeByte + `?)`
 )
 
 // A path is clear if it matches WellFormedPath and not AmbiguousPath.
@@ -63,9 +67,10 @@ func (p PathPattern) Expression(deny bool) string {
 		return anySpelling(segments, below)
 	}
 	var b strings.Builder
-	for _, s := range segments {
-		if b.WriteByte('/'); strings.HasPrefix(s, "{") {
-			b.WriteString(`(?i:` + plainByte + `(?:` + plainByte + `|;|%20|%3b)*)`)
+	for i, s := range segments {
+		b.WriteByte('/')
+		if strings.HasPrefix(s, "{") {
+			b.WriteString(oneSegment(i == len(segments)-1))
 		} else {
 			b.WriteString(percentEncoded.ReplaceAllString(regexp.QuoteMeta(s), `(?i:$0)`))
 		}
@@ -74,6 +79,18 @@ func (p PathPattern) Expression(deny bool) string {
 		b.WriteString(`(?:/` + rest + `)?`)
 	}
 	return b.String()
+}
+
+// oneSegment matches text that stays one segment, and not an empty one, however often it is decoded. Only the last
+// segment of a pattern can have an encoded "?" or "#", because a path that ends there still matches the pattern.
+func oneSegment(last bool) string {
+	notFirst := semicolon + `|` + encoded + `20`
+	if last {
+		notFirst += `|` + cutOff
+	}
+	first := `(?:` + escapeByte + `|` + percent + `*` + plainByte + `|` + percent + `+(?:` + notFirst + `))`
+	further := `(?:` + escapeByte + `|` + percent + `*(?:` + plainByte + `|` + notFirst + `))`
+	return `(?i:(?:` + first + further + `*|` + percent + `)` + percent + `*)`
 }
 
 var percentEncoded, notAWord = regexp.MustCompile(`%..`), regexp.MustCompile(`%..|\{.*?\}|[^A-Za-z0-9]`)

@@ -1,6 +1,7 @@
 package mesh
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -21,13 +22,20 @@ type Policies struct {
 
 // Encode sets the fields of a record. An agent of 0.2.0 reads only the field access, which allows no more than Rules.
 func (p Policies) Encode(w *meshv1.Workload) {
-	if r := p.Rules; r != nil {
+	if r := p.Rules.Basic(); r != nil {
 		w.Strict, w.Access = true, &meshv1.Access{Grants: encodeGrants(r.Unconditional())}
 		if len(r.Allow)+len(r.Deny) > 0 {
 			w.Rules = r.encode()
 		}
 	}
-	w.Audit, w.Egress, w.EgressAudit, w.KnowsRules = p.Audit.encode(), p.Egress.encode(), p.EgressAudit.encode(), true
+	w.Audit, w.Egress, w.EgressAudit, w.KnowsRules = p.Audit.Basic().encode(), p.Egress.encode(), p.EgressAudit.encode(), true
+	w.KnowsExtensions = true
+	if p.Rules.isExtended() {
+		w.ExtendedRules = p.Rules.encode()
+	}
+	if p.Audit.isExtended() {
+		w.ExtendedAudit = p.Audit.encode()
+	}
 	w.Plaintext = p.Plaintext.encode()
 	w.PlaintextAudit = p.PlaintextAudit.encode()
 }
@@ -48,11 +56,19 @@ func (r *Rules) encode() *meshv1.Rules {
 
 func encodeRules(rules []Rule) (out []*meshv1.Rule) {
 	for _, rule := range rules {
-		m := &meshv1.Rule{Name: rule.Name, Principals: rule.Principals, Ports: rule.Ports}
+		m := &meshv1.Rule{Name: rule.Name, Principals: rule.Principals, NotPrincipals: rule.NotPrincipals, Ports: rule.Ports}
 		for _, r := range rule.Requests {
-			m.Requests = append(m.Requests, &meshv1.RequestMatch{Methods: r.Methods, Paths: Strings[string](r.Paths)})
+			m.Requests = append(m.Requests, r.encode())
 		}
 		out = append(out, m)
+	}
+	return out
+}
+
+func (m RequestMatch) encode() *meshv1.RequestMatch {
+	out := &meshv1.RequestMatch{Methods: m.Methods, NotMethods: m.NotMethods, Paths: Strings[string](m.Paths), NotPaths: Strings[string](m.NotPaths)}
+	for _, h := range m.Headers {
+		out.Headers = append(out.Headers, &meshv1.HeaderMatch{Name: h.Name, Values: Strings[string](h.Values), NotValues: Strings[string](h.NotValues)})
 	}
 	return out
 }
@@ -73,6 +89,8 @@ func DecodePolicies(w *meshv1.Workload) (Policies, error) {
 		Egress: d.egress("egress", w.GetEgress()), EgressAudit: d.egress("egress_audit", w.GetEgressAudit()),
 		Plaintext: d.plaintext("plaintext", w.GetPlaintext()), PlaintextAudit: d.plaintext("plaintext_audit", w.GetPlaintextAudit()),
 	}
+	p.Rules = cmp.Or(d.rules("extended_rules", w.GetExtendedRules()), p.Rules)
+	p.Audit = cmp.Or(d.rules("extended_audit", w.GetExtendedAudit()), p.Audit)
 	if p.Rules == nil && w.GetAccess() != nil {
 		p.Rules = d.rules("access", &meshv1.Rules{Grants: w.GetAccess().GetGrants()})
 	}
@@ -114,23 +132,36 @@ func (d *decoder) rules(path string, m *meshv1.Rules) *Rules {
 
 func (d *decoder) ruleList(list string, rules []*meshv1.Rule) (out []Rule) {
 	for i, m := range rules {
-		path, rule := fmt.Sprintf("%s[%d]", list, i), Rule{Name: m.GetName(), Principals: m.GetPrincipals(), Ports: m.GetPorts()}
+		path, rule := fmt.Sprintf("%s[%d]", list, i), Rule{Name: m.GetName(), Principals: m.GetPrincipals(), NotPrincipals: m.GetNotPrincipals(), Ports: m.GetPorts()}
 		d.require(ruleName.MatchString(rule.Name), path+".name", fmt.Sprintf("%q is not the name of a rule", rule.Name))
 		d.require(len(rule.Principals) > 0, path+".principals", "must not be empty")
-		for _, g := range rule.Grants() {
+		for _, g := range slices.Concat(rule.Grants(), Rule{Principals: rule.NotPrincipals}.Grants()) {
 			d.grant(path, g)
 		}
 		for _, r := range m.GetRequests() {
-			match := RequestMatch{Methods: r.GetMethods(), Paths: Strings[PathPattern](r.GetPaths())}
-			for _, p := range match.Paths {
-				d.require(p.IsValid(), path+".requests", fmt.Sprintf("%q is not a path pattern", p))
-			}
 			d.require(len(rule.Ports) > 0, path+".ports", "must not be empty in a rule with requests")
-			rule.Requests = append(rule.Requests, match)
+			rule.Requests = append(rule.Requests, d.request(path+".requests", r))
 		}
 		out = append(out, rule)
 	}
 	return out
+}
+
+func (d *decoder) request(path string, m *meshv1.RequestMatch) RequestMatch {
+	match := RequestMatch{Methods: m.GetMethods(), NotMethods: m.GetNotMethods(), Paths: Strings[PathPattern](m.GetPaths()), NotPaths: Strings[PathPattern](m.GetNotPaths())}
+	for _, p := range slices.Concat(match.Paths, match.NotPaths) {
+		d.require(p.IsValid(), path, fmt.Sprintf("%q is not a path pattern", p))
+	}
+	for _, h := range m.GetHeaders() {
+		patterns := slices.Concat(h.GetValues(), h.GetNotValues())
+		d.require(headerName.MatchString(h.GetName()), path, fmt.Sprintf("%q is not a header name in lower case", h.GetName()))
+		d.require(len(patterns) > 0, path, fmt.Sprintf("header %q has no values", h.GetName()))
+		for _, p := range patterns {
+			d.require(headerPattern.MatchString(p), path, fmt.Sprintf("header %q has an invalid value", h.GetName()))
+		}
+		match.Headers = append(match.Headers, HeaderMatch{Name: h.GetName(), Values: Strings[HeaderPattern](h.GetValues()), NotValues: Strings[HeaderPattern](h.GetNotValues())})
+	}
+	return match
 }
 
 // IsChanging reports whether a running pod has yet to join or leave the mesh. A pod whose condition shows a

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/mesh"
@@ -28,16 +29,8 @@ func anyCaller(trustDomain string) string { return "spiffe://" + trustDomain + "
 
 func ruleOf(name string, r configv1.AccessPolicyRule, trustDomain string) mesh.Rule {
 	rule, deny := mesh.Rule{Name: name}, r.Action == configv1.AccessDeny
-	for _, from := range r.From {
-		principal := anyCaller(trustDomain)
-		if from.Namespace != configv1.AnyNamespace {
-			principal += "ns/" + from.Namespace + "/sa/"
-		}
-		if from.ServiceAccount != nil {
-			principal += *from.ServiceAccount
-		}
-		rule.Principals = append(rule.Principals, principal)
-	}
+	rule.Principals = principalsOf(r.From, trustDomain)
+	rule.NotPrincipals = principalsOf(r.NotFrom, trustDomain)
 	if deny && len(r.From) == 0 {
 		rule.Principals = []string{anyCaller(trustDomain)}
 	}
@@ -45,7 +38,10 @@ func ruleOf(name string, r configv1.AccessPolicyRule, trustDomain string) mesh.R
 		rule.Ports = append(rule.Ports, uint32(port))
 	}
 	for _, h := range r.HTTP {
-		rule.Requests = append(rule.Requests, mesh.RequestMatch{Methods: h.Methods, Paths: mesh.Strings[mesh.PathPattern](h.Paths)})
+		rule.Requests = append(rule.Requests, mesh.RequestMatch{
+			Methods: h.Methods, NotMethods: h.NotMethods, Headers: headersOf(h.Headers),
+			Paths: mesh.Strings[mesh.PathPattern](h.Paths), NotPaths: mesh.Strings[mesh.PathPattern](h.NotPaths),
+		})
 	}
 	for _, g := range r.GRPC {
 		rule.Requests = append(rule.Requests, grpcMatch(g, deny))
@@ -53,10 +49,33 @@ func ruleOf(name string, r configv1.AccessPolicyRule, trustDomain string) mesh.R
 	return rule
 }
 
+func principalsOf(sources []configv1.AccessSource, trustDomain string) (principals []string) {
+	for _, from := range sources {
+		principal := anyCaller(trustDomain)
+		if from.Namespace != configv1.AnyNamespace {
+			principal += "ns/" + from.Namespace + "/sa/"
+		}
+		if from.ServiceAccount != nil {
+			principal += *from.ServiceAccount
+		}
+		principals = append(principals, principal)
+	}
+	return principals
+}
+
+func headersOf(conditions []configv1.HeaderAccess) (matches []mesh.HeaderMatch) {
+	for _, h := range conditions {
+		matches = append(matches, mesh.HeaderMatch{
+			Name: strings.ToLower(h.Name), Values: mesh.Strings[mesh.HeaderPattern](h.Values), NotValues: mesh.Strings[mesh.HeaderPattern](h.NotValues),
+		})
+	}
+	return matches
+}
+
 // grpcMatch ignores the content type, and for a Deny rule also the HTTP method, because many servers offer the
 // same paths over gRPC-Web and Connect.
 func grpcMatch(g configv1.GRPCAccess, deny bool) mesh.RequestMatch {
-	m, methods := mesh.RequestMatch{Methods: []string{"POST"}}, []string{"{method}"}
+	m, methods := mesh.RequestMatch{Methods: []string{"POST"}, Headers: headersOf(g.Headers)}, []string{"{method}"}
 	if deny {
 		m.Methods, methods = nil, []string{"*"}
 	}
@@ -125,7 +144,7 @@ func (a *Access) sum(policies []Policy, trustDomain string) *mesh.Rules {
 	}
 	for _, p := range policies {
 		for _, rule := range p.Allow {
-			if len(rule.Requests) == 0 {
+			if rule.IsGrants() {
 				grants.add(rule.Grants()...)
 			} else if size += rule.Size(); size <= mesh.MaxRuleSize {
 				rules.Allow = append(rules.Allow, rule)
@@ -134,5 +153,9 @@ func (a *Access) sum(policies []Policy, trustDomain string) *mesh.Rules {
 	}
 	rules.Grants = grants.sorted(mesh.Grant.Compare)
 	a.TooManyGrants, a.TooManyRules = a.TooManyGrants || grants.exceeded, a.TooManyRules || size > mesh.MaxRuleSize
+	if rules.Size() > mesh.MaxRuleSize { // excluded callers need too many filter chains
+		a.TooManyRules = true
+		return rules.Basic()
+	}
 	return rules
 }

@@ -26,6 +26,8 @@ type SelectedPod struct {
 	NeedsRules    bool          // an agent of 0.2.0 cannot apply them
 	Node          scope.Scope   // the scope of Record
 	Record        resource.Name // the pod's Workload record; zero unless the pod is enrolled
+
+	NeedsExtensions bool // an agent of 0.3.0 cannot apply the policies
 }
 
 // PodPolicy holds the inputs for the status of an AccessPolicy or an EgressPolicy.
@@ -127,6 +129,7 @@ func (p PodPolicy) Requirements() []Requirement {
 		}
 		r := &list[index[pod.Node]]
 		r.Resources, r.NeedsRules = append(r.Resources, pod.Record), r.NeedsRules || pod.NeedsRules
+		r.NeedsExtensions = r.NeedsExtensions || pod.NeedsExtensions
 	}
 	for i := range list {
 		list[i].Resources = resource.SortNames(list[i].Resources)

@@ -46,4 +46,6 @@ type Requirement struct {
 	Resources  []resource.Name // sorted
 	Port       uint32          // port that must be bound, or zero
 	NeedsRules bool            // agents must know the rules of a Workload record
+	// NeedsExtensions means that agents must also know the fields that 0.3.0 ignores.
+	NeedsExtensions bool
 }

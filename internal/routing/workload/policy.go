@@ -64,6 +64,8 @@ func (r *Records) restrict(c *incremental.Node, pod *corev1.Pod, node scope.Scop
 		outbound = inbound
 		inbound.TooManyGrants, inbound.TooManyRules, inbound.NeedsRules = access.TooManyGrants, access.TooManyRules, w.GetRules() != nil || w.GetAudit() != nil
 		outbound.TooManyRules, outbound.NeedsRules = egress.TooManyRules, true
+		inbound.NeedsExtensions = mesh.HasAccessExtensions(w)
+		outbound.NeedsExtensions = mesh.HasEgressExtensions(w)
 	}
 	for kind, state := range map[object.Kind]report.SelectedPod{object.AccessPolicy: inbound, object.EgressPolicy: outbound} {
 		for _, p := range selecting[kind] {

@@ -223,7 +223,7 @@ func TestControllerServesAgents(t *testing.T) {
 	idle.watch(node3)() // a node without meshed pods gets the trust bundle
 
 	cart := r.podRef("shop", "cart")
-	record := &meshv1.Workload{Uid: cart.Uid, Namespace: "shop", Name: "cart", Identity: "spiffe://cluster.local/ns/shop/sa/cart", ProbePorts: []uint32{8081}, KnowsRules: true}
+	record := &meshv1.Workload{Uid: cart.Uid, Namespace: "shop", Name: "cart", Identity: "spiffe://cluster.local/ns/shop/sa/cart", ProbePorts: []uint32{8081}, KnowsRules: true, KnowsExtensions: true}
 	wantNode(record)
 	wantMesh(&meshv1.Settings{ManagedNamespaces: []string{"shop"}}, &meshv1.Telemetry{Namespace: "shop", EmitStatsPod: true, AccessLogSuccessSampleRate: 100, TraceSampleRate: 0.1})
 	r.eventually("the MeshConfig counts each agent once", func(context.Context) bool {

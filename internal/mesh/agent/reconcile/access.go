@@ -28,6 +28,9 @@ func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies)
 	case old.Restricted && !w.GetKnowsRules() && p.NewerPolicies && w.GetExclusion() == "":
 		log.Warn("the controller is too old for the pod's policies, so the pod keeps its Deny rules and its default")
 		next.Rules = withDenials(next.Rules, old.Rules)
+	case len(p.Prunable) > 0 && !w.GetKnowsExtensions() && next.Rules != nil:
+		log.Warn("the controller is too old for the conditions of some Allow rules, so those rules allow nothing")
+		next.Rules = next.Rules.WithoutPruned(p.Prunable)
 	case old.Restricted && next.Rules == nil:
 		log.Info("no AccessPolicy applies to the pod any more")
 	}
@@ -36,6 +39,9 @@ func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies)
 	}
 	if w.GetKnowsRules() {
 		p.NewerPolicies = w.GetRules() != nil || w.GetDefaultDeny()
+	}
+	if w.GetKnowsExtensions() || next.Rules == nil {
+		p.Prunable = next.Rules.Prunable()
 	}
 	p.Strict = p.Strict || p.Access.IsRestricted()
 }

@@ -60,6 +60,8 @@ type progress struct {
 	// NewerPolicies means that a controller of 0.2.0 cannot read what Access came from.
 	NewerPolicies bool              `json:"newerPolicies,omitempty"`
 	Egress        *envoymesh.Egress `json:"egress,omitempty"`
+	// Prunable holds the Allow rules of Access that the CRD of 0.3.0 would widen.
+	Prunable []mesh.Rule `json:"prunable,omitempty"`
 	// EgressListening means that Envoy has started the listeners for Egress in the sandbox.
 	EgressListening bool `json:"egressListening,omitempty"`
 	// EgressFailed means that it could not start them. The value stays until it has.
