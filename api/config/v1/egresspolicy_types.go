@@ -52,6 +52,16 @@ type EgressPolicySpec struct {
 	// +kubebuilder:validation:MaxItems=32
 	Allow []EgressRule `json:"allow,omitempty"`
 
+	// Allows all ports of every pod in the cluster. Otherwise a pod that is neither in the mesh nor behind a Service
+	// counts as an outside destination.
+	// +optional
+	AllowClusterPods bool `json:"allowClusterPods,omitempty"`
+
+	// Makes a Service port an outside destination if it has an endpoint outside the cluster that no allowed CIDR has.
+	// It applies to a pod if any of its policies sets it. Otherwise every Service is allowed.
+	// +optional
+	CheckServiceEndpoints bool `json:"checkServiceEndpoints,omitempty"`
+
 	// Enforce denies connections. Audit lets them proceed, and logs and counts those that Enforce would deny. If
 	// absent, the policy is enforced.
 	// +optional

@@ -177,6 +177,52 @@ func (x *Telemetry) GetEmitStatsPod() bool {
 	return false
 }
 
+// ClusterPod marks an address of a pod. The records exist only while an EgressPolicy sets allowClusterPods.
+// Scope: Mesh. Resource name: the address.
+type ClusterPod struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ip            string                 `protobuf:"bytes,1,opt,name=ip,proto3" json:"ip,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClusterPod) Reset() {
+	*x = ClusterPod{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterPod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterPod) ProtoMessage() {}
+
+func (x *ClusterPod) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterPod.ProtoReflect.Descriptor instead.
+func (*ClusterPod) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ClusterPod) GetIp() string {
+	if x != nil {
+		return x.Ip
+	}
+	return ""
+}
+
 // PortRef names one port of a Service.
 type PortRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -189,7 +235,7 @@ type PortRef struct {
 
 func (x *PortRef) Reset() {
 	*x = PortRef{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[2]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -201,7 +247,7 @@ func (x *PortRef) String() string {
 func (*PortRef) ProtoMessage() {}
 
 func (x *PortRef) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[2]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -214,7 +260,7 @@ func (x *PortRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortRef.ProtoReflect.Descriptor instead.
 func (*PortRef) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{2}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PortRef) GetNamespace() string {
@@ -252,7 +298,7 @@ type RoutedPort struct {
 
 func (x *RoutedPort) Reset() {
 	*x = RoutedPort{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[3]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -264,7 +310,7 @@ func (x *RoutedPort) String() string {
 func (*RoutedPort) ProtoMessage() {}
 
 func (x *RoutedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[3]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -277,7 +323,7 @@ func (x *RoutedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutedPort.ProtoReflect.Descriptor instead.
 func (*RoutedPort) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{3}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RoutedPort) GetPort() *PortRef {
@@ -355,7 +401,7 @@ type Workload struct {
 
 func (x *Workload) Reset() {
 	*x = Workload{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[4]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -367,7 +413,7 @@ func (x *Workload) String() string {
 func (*Workload) ProtoMessage() {}
 
 func (x *Workload) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[4]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -380,7 +426,7 @@ func (x *Workload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Workload.ProtoReflect.Descriptor instead.
 func (*Workload) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{4}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Workload) GetUid() string {
@@ -577,7 +623,7 @@ type PlaintextGrant struct {
 
 func (x *PlaintextGrant) Reset() {
 	*x = PlaintextGrant{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -589,7 +635,7 @@ func (x *PlaintextGrant) String() string {
 func (*PlaintextGrant) ProtoMessage() {}
 
 func (x *PlaintextGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[5]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -602,7 +648,7 @@ func (x *PlaintextGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaintextGrant.ProtoReflect.Descriptor instead.
 func (*PlaintextGrant) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{5}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PlaintextGrant) GetPort() uint32 {
@@ -633,7 +679,7 @@ type Rules struct {
 
 func (x *Rules) Reset() {
 	*x = Rules{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +691,7 @@ func (x *Rules) String() string {
 func (*Rules) ProtoMessage() {}
 
 func (x *Rules) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[6]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +704,7 @@ func (x *Rules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rules.ProtoReflect.Descriptor instead.
 func (*Rules) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{6}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Rules) GetGrants() []*Grant {
@@ -701,7 +747,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +759,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[7]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +772,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{7}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Rule) GetName() string {
@@ -780,7 +826,7 @@ type RequestMatch struct {
 
 func (x *RequestMatch) Reset() {
 	*x = RequestMatch{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +838,7 @@ func (x *RequestMatch) String() string {
 func (*RequestMatch) ProtoMessage() {}
 
 func (x *RequestMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[8]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +851,7 @@ func (x *RequestMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestMatch.ProtoReflect.Descriptor instead.
 func (*RequestMatch) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{8}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RequestMatch) GetMethods() []string {
@@ -857,7 +903,7 @@ type HeaderMatch struct {
 
 func (x *HeaderMatch) Reset() {
 	*x = HeaderMatch{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -869,7 +915,7 @@ func (x *HeaderMatch) String() string {
 func (*HeaderMatch) ProtoMessage() {}
 
 func (x *HeaderMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -882,7 +928,7 @@ func (x *HeaderMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeaderMatch.ProtoReflect.Descriptor instead.
 func (*HeaderMatch) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *HeaderMatch) GetName() string {
@@ -913,13 +959,17 @@ type Egress struct {
 	Allow []*Outside `protobuf:"bytes,1,rep,name=allow,proto3" json:"allow,omitempty"`
 	// The hostnames that match by the pod's DNS answers, sorted. An agent of 0.3.0 denies them.
 	AllowByAddress []*Outside `protobuf:"bytes,2,rep,name=allow_by_address,json=allowByAddress,proto3" json:"allow_by_address,omitempty"`
+	// The addresses of the ClusterPod records are inside the cluster. An agent of 0.3.0 denies them.
+	AllPods bool `protobuf:"varint,45,opt,name=all_pods,json=allPods,proto3" json:"all_pods,omitempty"`
+	// A Service port with an outside endpoint that no allowed CIDR has is outside the cluster.
+	CheckEndpoints bool `protobuf:"varint,46,opt,name=check_endpoints,json=checkEndpoints,proto3" json:"check_endpoints,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Egress) Reset() {
 	*x = Egress{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +981,7 @@ func (x *Egress) String() string {
 func (*Egress) ProtoMessage() {}
 
 func (x *Egress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +994,7 @@ func (x *Egress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Egress.ProtoReflect.Descriptor instead.
 func (*Egress) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Egress) GetAllow() []*Outside {
@@ -961,6 +1011,20 @@ func (x *Egress) GetAllowByAddress() []*Outside {
 	return nil
 }
 
+func (x *Egress) GetAllPods() bool {
+	if x != nil {
+		return x.AllPods
+	}
+	return false
+}
+
+func (x *Egress) GetCheckEndpoints() bool {
+	if x != nil {
+		return x.CheckEndpoints
+	}
+	return false
+}
+
 // Outside is a destination outside the cluster.
 type Outside struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -974,7 +1038,7 @@ type Outside struct {
 
 func (x *Outside) Reset() {
 	*x = Outside{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +1050,7 @@ func (x *Outside) String() string {
 func (*Outside) ProtoMessage() {}
 
 func (x *Outside) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +1063,7 @@ func (x *Outside) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outside.ProtoReflect.Descriptor instead.
 func (*Outside) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Outside) GetHost() string {
@@ -1027,7 +1091,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1103,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1116,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Access) GetGrants() []*Grant {
@@ -1076,7 +1140,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1152,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1165,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Grant) GetPrincipal() string {
@@ -1130,7 +1194,7 @@ type Enrollment struct {
 
 func (x *Enrollment) Reset() {
 	*x = Enrollment{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1206,7 @@ func (x *Enrollment) String() string {
 func (*Enrollment) ProtoMessage() {}
 
 func (x *Enrollment) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1219,7 @@ func (x *Enrollment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrollment.ProtoReflect.Descriptor instead.
 func (*Enrollment) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Enrollment) GetMeshed() bool {
@@ -1214,7 +1278,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1226,7 +1290,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1239,7 +1303,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Service) GetNamespace() string {
@@ -1355,7 +1419,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1431,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1444,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Port) GetPort() uint32 {
@@ -1452,7 +1516,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1464,7 +1528,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1477,7 +1541,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Endpoint) GetIp() string {
@@ -1584,7 +1648,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1660,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1673,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Topology) GetZone() string {
@@ -1642,7 +1706,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1718,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1731,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Peer) GetIp() string {
@@ -1734,7 +1798,10 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x1eaccess_log_success_sample_rate\x18\x03 \x01(\rR\x1aaccessLogSuccessSampleRate\x12'\n" +
 	"\x0ftracing_enabled\x18\x04 \x01(\bR\x0etracingEnabled\x12*\n" +
 	"\x11trace_sample_rate\x18\x05 \x01(\x01R\x0ftraceSampleRate\x12$\n" +
-	"\x0eemit_stats_pod\x18\x06 \x01(\bR\femitStatsPod\"O\n" +
+	"\x0eemit_stats_pod\x18\x06 \x01(\bR\femitStatsPod\"\x1c\n" +
+	"\n" +
+	"ClusterPod\x12\x0e\n" +
+	"\x02ip\x18\x01 \x01(\tR\x02ip\"O\n" +
 	"\aPortRef\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1801,10 +1868,12 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\tR\x06values\x12\x1d\n" +
 	"\n" +
-	"not_values\x18\x03 \x03(\tR\tnotValues\"~\n" +
+	"not_values\x18\x03 \x03(\tR\tnotValues\"\xc2\x01\n" +
 	"\x06Egress\x12/\n" +
 	"\x05allow\x18\x01 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x05allow\x12C\n" +
-	"\x10allow_by_address\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x0eallowByAddress\"1\n" +
+	"\x10allow_by_address\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x0eallowByAddress\x12\x19\n" +
+	"\ball_pods\x18- \x01(\bR\aallPods\x12'\n" +
+	"\x0fcheck_endpoints\x18. \x01(\bR\x0echeckEndpoints\"1\n" +
 	"\aOutside\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\"9\n" +
@@ -1882,53 +1951,54 @@ func file_api_mesh_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_api_mesh_v1_mesh_proto_rawDescData
 }
 
-var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_api_mesh_v1_mesh_proto_goTypes = []any{
 	(*Settings)(nil),       // 0: coxswain.mesh.v1.Settings
 	(*Telemetry)(nil),      // 1: coxswain.mesh.v1.Telemetry
-	(*PortRef)(nil),        // 2: coxswain.mesh.v1.PortRef
-	(*RoutedPort)(nil),     // 3: coxswain.mesh.v1.RoutedPort
-	(*Workload)(nil),       // 4: coxswain.mesh.v1.Workload
-	(*PlaintextGrant)(nil), // 5: coxswain.mesh.v1.PlaintextGrant
-	(*Rules)(nil),          // 6: coxswain.mesh.v1.Rules
-	(*Rule)(nil),           // 7: coxswain.mesh.v1.Rule
-	(*RequestMatch)(nil),   // 8: coxswain.mesh.v1.RequestMatch
-	(*HeaderMatch)(nil),    // 9: coxswain.mesh.v1.HeaderMatch
-	(*Egress)(nil),         // 10: coxswain.mesh.v1.Egress
-	(*Outside)(nil),        // 11: coxswain.mesh.v1.Outside
-	(*Access)(nil),         // 12: coxswain.mesh.v1.Access
-	(*Grant)(nil),          // 13: coxswain.mesh.v1.Grant
-	(*Enrollment)(nil),     // 14: coxswain.mesh.v1.Enrollment
-	(*Service)(nil),        // 15: coxswain.mesh.v1.Service
-	(*Port)(nil),           // 16: coxswain.mesh.v1.Port
-	(*Endpoint)(nil),       // 17: coxswain.mesh.v1.Endpoint
-	(*Topology)(nil),       // 18: coxswain.mesh.v1.Topology
-	(*Peer)(nil),           // 19: coxswain.mesh.v1.Peer
+	(*ClusterPod)(nil),     // 2: coxswain.mesh.v1.ClusterPod
+	(*PortRef)(nil),        // 3: coxswain.mesh.v1.PortRef
+	(*RoutedPort)(nil),     // 4: coxswain.mesh.v1.RoutedPort
+	(*Workload)(nil),       // 5: coxswain.mesh.v1.Workload
+	(*PlaintextGrant)(nil), // 6: coxswain.mesh.v1.PlaintextGrant
+	(*Rules)(nil),          // 7: coxswain.mesh.v1.Rules
+	(*Rule)(nil),           // 8: coxswain.mesh.v1.Rule
+	(*RequestMatch)(nil),   // 9: coxswain.mesh.v1.RequestMatch
+	(*HeaderMatch)(nil),    // 10: coxswain.mesh.v1.HeaderMatch
+	(*Egress)(nil),         // 11: coxswain.mesh.v1.Egress
+	(*Outside)(nil),        // 12: coxswain.mesh.v1.Outside
+	(*Access)(nil),         // 13: coxswain.mesh.v1.Access
+	(*Grant)(nil),          // 14: coxswain.mesh.v1.Grant
+	(*Enrollment)(nil),     // 15: coxswain.mesh.v1.Enrollment
+	(*Service)(nil),        // 16: coxswain.mesh.v1.Service
+	(*Port)(nil),           // 17: coxswain.mesh.v1.Port
+	(*Endpoint)(nil),       // 18: coxswain.mesh.v1.Endpoint
+	(*Topology)(nil),       // 19: coxswain.mesh.v1.Topology
+	(*Peer)(nil),           // 20: coxswain.mesh.v1.Peer
 }
 var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
-	2,  // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
-	2,  // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
-	14, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
-	12, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
-	6,  // 4: coxswain.mesh.v1.Workload.rules:type_name -> coxswain.mesh.v1.Rules
-	6,  // 5: coxswain.mesh.v1.Workload.audit:type_name -> coxswain.mesh.v1.Rules
-	10, // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
-	10, // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
-	6,  // 8: coxswain.mesh.v1.Workload.extended_rules:type_name -> coxswain.mesh.v1.Rules
-	6,  // 9: coxswain.mesh.v1.Workload.extended_audit:type_name -> coxswain.mesh.v1.Rules
-	5,  // 10: coxswain.mesh.v1.Workload.plaintext:type_name -> coxswain.mesh.v1.PlaintextGrant
-	5,  // 11: coxswain.mesh.v1.Workload.plaintext_audit:type_name -> coxswain.mesh.v1.PlaintextGrant
-	13, // 12: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
-	7,  // 13: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
-	7,  // 14: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
-	8,  // 15: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
-	9,  // 16: coxswain.mesh.v1.RequestMatch.headers:type_name -> coxswain.mesh.v1.HeaderMatch
-	11, // 17: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
-	11, // 18: coxswain.mesh.v1.Egress.allow_by_address:type_name -> coxswain.mesh.v1.Outside
-	13, // 19: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
-	16, // 20: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
-	17, // 21: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	17, // 22: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	3,  // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
+	3,  // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
+	15, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
+	13, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
+	7,  // 4: coxswain.mesh.v1.Workload.rules:type_name -> coxswain.mesh.v1.Rules
+	7,  // 5: coxswain.mesh.v1.Workload.audit:type_name -> coxswain.mesh.v1.Rules
+	11, // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
+	11, // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
+	7,  // 8: coxswain.mesh.v1.Workload.extended_rules:type_name -> coxswain.mesh.v1.Rules
+	7,  // 9: coxswain.mesh.v1.Workload.extended_audit:type_name -> coxswain.mesh.v1.Rules
+	6,  // 10: coxswain.mesh.v1.Workload.plaintext:type_name -> coxswain.mesh.v1.PlaintextGrant
+	6,  // 11: coxswain.mesh.v1.Workload.plaintext_audit:type_name -> coxswain.mesh.v1.PlaintextGrant
+	14, // 12: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
+	8,  // 13: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
+	8,  // 14: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
+	9,  // 15: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
+	10, // 16: coxswain.mesh.v1.RequestMatch.headers:type_name -> coxswain.mesh.v1.HeaderMatch
+	12, // 17: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
+	12, // 18: coxswain.mesh.v1.Egress.allow_by_address:type_name -> coxswain.mesh.v1.Outside
+	14, // 19: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
+	17, // 20: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
+	18, // 21: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	18, // 22: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
 	23, // [23:23] is the sub-list for method output_type
 	23, // [23:23] is the sub-list for method input_type
 	23, // [23:23] is the sub-list for extension type_name
@@ -1941,14 +2011,14 @@ func file_api_mesh_v1_mesh_proto_init() {
 	if File_api_mesh_v1_mesh_proto != nil {
 		return
 	}
-	file_api_mesh_v1_mesh_proto_msgTypes[15].OneofWrappers = []any{}
+	file_api_mesh_v1_mesh_proto_msgTypes[16].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_mesh_v1_mesh_proto_rawDesc), len(file_api_mesh_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -128,6 +128,16 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: atomic
+              allowClusterPods:
+                description: |-
+                  Allows all ports of every pod in the cluster. Otherwise a pod that is neither in the mesh nor behind a Service
+                  counts as an outside destination.
+                type: boolean
+              checkServiceEndpoints:
+                description: |-
+                  Makes a Service port an outside destination if it has an endpoint outside the cluster that no allowed CIDR has.
+                  It applies to a pod if any of its policies sets it. Otherwise every Service is allowed.
+                type: boolean
               mode:
                 description: |-
                   Enforce denies connections. Audit lets them proceed, and logs and counts those that Enforce would deny. If

@@ -60,8 +60,15 @@ func (gs grants) at(g grant) *requests {
 }
 
 // accessRules returns rules that allow the calls, and explains each choice that is wider than them.
-func accessRules(calls []observe.Call, trustDomain string, n notes) []configv1.AccessPolicyRule {
-	gs := grantsOf(calls, trustDomain, n)
+func (c *Cluster) accessRules(calls []observe.Call, plaintext []configv1.PlaintextPort, n notes) []configv1.AccessPolicyRule {
+	gs := grantsOf(calls, c.settings.TrustDomain, n)
+	for g, r := range gs {
+		c.noteSharing(g.caller, n)
+		if opens(plaintext, g.port) && !r.all {
+			r.all = true
+			n.add("The callers of port %d get the whole port, because a port in plaintextPorts cannot have http or grpc rules.", g.port)
+		}
+	}
 	for _, step := range wideningSteps() {
 		if step.apply != nil {
 			gs = step.apply(gs)

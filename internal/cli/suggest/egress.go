@@ -6,13 +6,10 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
-	"strings"
 
 	"golang.org/x/net/publicsuffix"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/cli/slice"
-	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -29,25 +26,7 @@ func isHostname(name string) bool {
 }
 
 // egressRules returns rules that allow the destinations.
-func egressRules(seen []observe.Outside, n notes) []configv1.EgressRule {
-	names := map[netip.Addr][]string{} // one replica may have used a cached answer
-	for _, o := range seen {
-		if !o.Denied {
-			names[o.Address.Addr()] = append(names[o.Address.Addr()], slice.Filter(o.Names, isHostname)...)
-		}
-	}
-	var list []observe.Outside
-	for _, o := range seen {
-		ip := o.Address.Addr()
-		if o.Denied {
-			n.add("Left out: %s, which the enforced EgressPolicies do not list.", strings.Join(append([]string{o.Address.String()}, o.Names...), " "))
-			continue
-		}
-		if len(names[ip]) == 0 {
-			n.add("No DNS answer in the period named %s. If the application dials a hostname, list that instead, because its address can change.", ip)
-		}
-		list = append(list, observe.Outside{Address: o.Address, Names: slices.Compact(slices.Sorted(slices.Values(names[ip])))})
-	}
+func egressRules(list []destination, n notes) []configv1.EgressRule {
 	for _, w := range egressSteps() {
 		if rules, size := w.rules(list); len(rules) <= maxRules && size <= mesh.MaxOutside {
 			if w.effect != "" {
@@ -73,38 +52,36 @@ func egressSteps() []egressStep {
 		{bits4: 32, bits6: 128},
 		{effect: "addresses are merged into ranges", bits4: 24, bits6: 64},
 		{effect: "addresses are merged into ranges", bits4: 16, bits6: 32},
-		{effect: "the rules have address ranges, and wildcards, which match only TLS and HTTP", bits4: 16, bits6: 32, wildcards: true},
+		{effect: "the rules have address ranges and wildcards", bits4: 16, bits6: 32, wildcards: true},
 		{effect: "the rules allow address ranges on all ports", bits4: 24, bits6: 64, noPorts: true},
 		{effect: "the rules allow all addresses", noNames: true},
 		{effect: "the rules allow all addresses and ports", noNames: true, noPorts: true},
 	}
 }
 
-func (w egressStep) hosts(o observe.Outside) (hosts []string) {
-	if ip := o.Address.Addr(); len(o.Names) == 0 || w.noNames {
+// host returns the entry of a rule for a destination, without a port.
+func (w egressStep) host(d destination) mesh.Outside {
+	if ip := d.address.Addr(); d.name == "" || w.noNames {
 		bits := w.bits6
 		if ip.Is4() {
 			bits = w.bits4
 		}
-		return []string{netip.PrefixFrom(ip, bits).Masked().String()}
+		return mesh.Outside{Host: netip.PrefixFrom(ip, bits).Masked().String()}
 	}
-	for _, name := range o.Names {
-		if domain, err := publicsuffix.EffectiveTLDPlusOne(name); w.wildcards && err == nil && domain != name {
-			name = "*." + domain
-		}
-		hosts = append(hosts, name)
+	if domain, err := publicsuffix.EffectiveTLDPlusOne(d.name); w.wildcards && err == nil && domain != d.name {
+		return mesh.Outside{Host: "*." + domain, ByAddress: d.byAddress}
 	}
-	return hosts
+	return mesh.Outside{Host: d.name, ByAddress: d.byAddress}
 }
 
-// rules gives the hosts with the same ports one rule. size counts the pairs of host and port.
-func (w egressStep) rules(list []observe.Outside) (rules []configv1.EgressRule, size int) {
-	ports := map[string][]int32{}
-	for _, o := range list {
-		for _, host := range w.hosts(o) {
-			if ports[host] = append(ports[host], int32(o.Address.Port())); w.noPorts {
-				ports[host] = nil
-			}
+// rules gives the hosts with the same ports and match one rule. size counts the pairs of host and port.
+func (w egressStep) rules(list []destination) (rules []configv1.EgressRule, size int) {
+	ports := map[mesh.Outside][]int32{}
+	for _, d := range list {
+		host := w.host(d)
+		ports[host] = append(ports[host], int32(d.address.Port()))
+		if w.noPorts {
+			ports[host] = nil
 		}
 	}
 	for host, all := range ports {
@@ -112,20 +89,28 @@ func (w egressStep) rules(list []observe.Outside) (rules []configv1.EgressRule, 
 		ports[host] = slices.Compact(all)
 		size += max(1, len(ports[host]))
 	}
-	for _, same := range groupBy(slices.Sorted(maps.Keys(ports)), func(host string) string { return fmt.Sprint(ports[host]) }) {
+	sorted := slices.SortedFunc(maps.Keys(ports), mesh.Outside.Compare)
+	for _, same := range groupBy(sorted, func(host mesh.Outside) string { return fmt.Sprint(ports[host], host.ByAddress) }) {
 		for _, hosts := range chunks(same, maxHosts) {
-			var rule configv1.EgressRule
-			for _, host := range hosts {
-				if strings.Contains(host, "/") {
-					rule.CIDRs = append(rule.CIDRs, configv1.CIDR(host))
-				} else {
-					rule.Hostnames = append(rule.Hostnames, configv1.EgressHostname(host))
-				}
-			}
+			rule := ruleFor(hosts)
 			for _, rule.Ports = range chunks(ports[same[0]], maxPorts) {
 				rules = append(rules, rule)
 			}
 		}
 	}
 	return rules, size
+}
+
+func ruleFor(hosts []mesh.Outside) (rule configv1.EgressRule) {
+	for _, h := range hosts {
+		if _, isRange := h.Range(); isRange {
+			rule.CIDRs = append(rule.CIDRs, configv1.CIDR(h.Host))
+		} else {
+			rule.Hostnames = append(rule.Hostnames, configv1.EgressHostname(h.Host))
+		}
+		if h.ByAddress {
+			rule.Match = configv1.EgressMatchAddress
+		}
+	}
+	return rule
 }

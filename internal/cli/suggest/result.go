@@ -32,7 +32,7 @@ func (n notes) add(format string, args ...any) {
 }
 
 func (n notes) lines(prefix string) (text string) {
-	for i, line := range slices.Sorted(maps.Keys(n)) {
+	for i, line := range n.sorted() {
 		if i == maxNotes {
 			return text + fmt.Sprintf("%sand %d more\n", prefix, len(n)-i)
 		}
@@ -47,7 +47,7 @@ type Result struct {
 	from, to  time.Time
 	documents []document
 
-	plaintext, idle, unobserved, skipped, incomplete notes
+	opened, refused, unnamed, idle, unobserved, skipped, incomplete notes
 }
 
 type document struct {
@@ -55,38 +55,57 @@ type document struct {
 	object metav1.Object
 }
 
+func newResult(namespace string, from, to time.Time) *Result {
+	return &Result{
+		namespace: namespace, from: from, to: to,
+		opened: notes{}, refused: notes{}, unnamed: notes{}, idle: notes{}, unobserved: notes{}, skipped: notes{}, incomplete: notes{},
+	}
+}
+
 // Result returns the policies for a period.
 func (s *Survey) Result(from, to time.Time) *Result {
-	r := &Result{namespace: s.namespace, from: from, to: to, plaintext: notes{}, idle: notes{}, unobserved: notes{}, skipped: notes{}, incomplete: notes{}}
+	r := newResult(s.namespace, from, to)
 	for _, gap := range s.incomplete() {
 		r.incomplete.add("%s", gap)
 	}
 	taken := maps.Clone(s.Enforced)
 	for _, w := range s.workloads(r) {
-		var calls []observe.Call
-		var outside []observe.Outside
-		for _, p := range w.pods {
-			calls, outside = append(calls, p.Calls...), append(outside, p.Outside...)
-			r.addPlaintext(s, w.String(), p)
-		}
-		meta, in, out := metav1.ObjectMeta{Namespace: s.namespace, Name: freeName(w.owners[0].name, taken)}, notes{}, notes{}
-		access := &configv1.AccessPolicy{TypeMeta: typeOf("AccessPolicy"), ObjectMeta: meta, Spec: configv1.AccessPolicySpec{
-			PodSelector: w.owners[0].selector, Mode: configv1.PolicyModeAudit, Rules: accessRules(calls, s.trustDomain, in),
-		}}
-		egress := &configv1.EgressPolicy{TypeMeta: typeOf("EgressPolicy"), ObjectMeta: meta, Spec: configv1.EgressPolicySpec{
-			PodSelector: w.owners[0].selector, Mode: configv1.PolicyModeAudit, Allow: egressRules(outside, out),
-		}}
-		if len(access.Spec.Rules) == 0 {
-			r.idle.add("%s", w)
-			in.add("%s accepted no call that a rule could name, so this policy allows none.", w)
-		}
-		if len(egress.Spec.Allow) == 0 {
-			out.add("%s reached nothing outside the cluster, so this policy allows nothing there.", w)
-		}
-		s.noteOverlap(w, podpolicy.Compile(access, "", s.trustDomain), in)
-		r.documents = append(r.documents, document{in, access}, document{out, egress})
+		meta := metav1.ObjectMeta{Namespace: s.namespace, Name: freeName(w.owners[0].name, taken)}
+		r.addAccess(s, w, meta)
+		r.addEgress(s, w, meta)
 	}
 	return r
+}
+
+func (r *Result) addAccess(s *Survey, w *workload, meta metav1.ObjectMeta) {
+	seen, n := w.traffic(), notes{}
+	open := s.cluster.plaintextPorts(seen.Plaintext, n)
+	rules := s.cluster.accessRules(seen.Calls, open, n)
+	policy := &configv1.AccessPolicy{TypeMeta: typeOf("AccessPolicy"), ObjectMeta: meta, Spec: configv1.AccessPolicySpec{
+		PodSelector: w.owners[0].selector, Mode: configv1.PolicyModeAudit, Rules: rules, PlaintextPorts: open,
+	}}
+	if len(rules) == 0 {
+		r.idle.add("%s", w)
+		n.add("%s accepted no call that a rule could name, so this policy allows none.", w)
+	}
+	r.addPlaintext(s.cluster, w.String(), seen.Plaintext, open)
+	s.noteOverlap(w, podpolicy.Compile(policy, "", s.cluster.settings.TrustDomain), n)
+	r.documents = append(r.documents, document{n, policy})
+}
+
+func (r *Result) addEgress(s *Survey, w *workload, meta metav1.ObjectMeta) {
+	n := notes{}
+	d := s.cluster.destinations(w.traffic().Outside, hints{}, n)
+	rules := egressRules(d.list, n)
+	if len(rules) == 0 {
+		n.add("%s reached nothing outside the cluster, so this policy allows nothing there.", w)
+	}
+	for _, address := range d.unnamed {
+		r.unnamed.add("%s called %s", w, address)
+	}
+	r.documents = append(r.documents, document{n, &configv1.EgressPolicy{TypeMeta: typeOf("EgressPolicy"), ObjectMeta: meta, Spec: configv1.EgressPolicySpec{
+		PodSelector: w.owners[0].selector, Mode: configv1.PolicyModeAudit, Allow: rules, AllowClusterPods: d.pods,
+	}}})
 }
 
 func typeOf(kind string) metav1.TypeMeta {
@@ -116,13 +135,13 @@ func (s *Survey) noteOverlap(w *workload, policy podpolicy.Policy, n notes) {
 	}
 }
 
-func (r *Result) addPlaintext(s *Survey, workload string, p observe.Pod) {
-	for _, c := range p.Plaintext {
-		who := c.Source.String()
-		if pod := s.Callers[c.Source]; pod != "" {
-			who = fmt.Sprintf("pod %s (%s)", pod, who)
+func (r *Result) addPlaintext(c *Cluster, workload string, callers []observe.Plaintext, open []configv1.PlaintextPort) {
+	for _, p := range callers {
+		list := r.refused
+		if opens(open, uint32(p.Port)) {
+			list = r.opened
 		}
-		r.plaintext.add("%s called port %d of %s", who, c.Port, workload)
+		list.add("%s called port %d of %s", c.Describe(p.Source), p.Port, workload)
 	}
 }
 
@@ -135,7 +154,10 @@ func (r *Result) Summary() string {
 		title string
 		notes notes
 	}{
-		{"These callers had no identity. Enforced AccessPolicies will refuse them until they join the mesh:", r.plaintext},
+		{"These callers had no identity, so plaintextPorts opens their ports to every address:", r.opened},
+		{"These callers had no identity. Enforced AccessPolicies will refuse them until they join the mesh:", r.refused},
+		{"NO HOSTNAME is known for these addresses, so a failover would be denied. Before you enforce, run this command again,\n" +
+			"and restart each workload while it watches (kubectl rollout restart), so that it sees the DNS answers:", r.unnamed},
 		{"These workloads saw no call with an identity, so their AccessPolicies allow none:", r.idle},
 		{"These pods are outside the mesh, or their agent was not read. Their traffic is missing:", r.unobserved},
 		{"These workloads have no policy:", r.skipped},

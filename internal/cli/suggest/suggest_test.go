@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/podpolicy"
@@ -35,6 +36,8 @@ var (
 	update    = flag.Bool("update", false, "rewrite the goldens")
 	validator = sync.OnceValues(crd.Own)
 )
+
+func newSurvey() *Survey { return New("shop", NewCluster(remote.Settings{TrustDomain: domain})) }
 
 func identity(namespace, account string) string {
 	return mesh.AccountIdentity(domain, namespace, account)
@@ -105,7 +108,7 @@ func enforce(t *testing.T, text string) (*mesh.Rules, *mesh.Egress) {
 
 // suggestFor returns the YAML for one workload with a pod for each report.
 func suggestFor(replicas ...observe.Pod) string {
-	s := New("shop", domain)
+	s := newSurvey()
 	for i, p := range replicas {
 		p.UID = fmt.Sprint("web-", i)
 		addPod(s, p.UID, "", map[string]string{"app": "web"})
@@ -230,7 +233,7 @@ func TestRequestsDoNotWidenRules(t *testing.T) {
 }
 
 func TestOutputOfANamespace(t *testing.T) {
-	s := New("shop", domain)
+	s := newSurvey()
 	addOwner(t, s, "Deployment/web", "", `{selector: {matchLabels: {app: web}}}`)
 	addOwner(t, s, "ReplicaSet/web-a", "Deployment/web", `{selector: {matchLabels: {app: web, pod-template-hash: a}}}`)
 	addOwner(t, s, "ReplicaSet/web-b", "Deployment/web", `{selector: {matchLabels: {app: web, pod-template-hash: b}}}`)
@@ -260,7 +263,7 @@ func TestOutputOfANamespace(t *testing.T) {
 		{Address: netip.MustParseAddrPort("[2001:db8::1]:25")},
 		{Address: netip.MustParseAddrPort("203.0.113.2:443"), Names: []string{"ads.example.com"}, Denied: true},
 	}
-	s.Callers[scraper], s.Enforced["db-suggested"] = "monitoring/prometheus-0", true
+	s.cluster.pods[scraper], s.Enforced["db-suggested"] = "monitoring/prometheus-0", true
 	s.AddReading("a", observe.Report{Since: start, Pods: []observe.Pod{old, pod("debug"), pod("brief")}}, nil)
 	s.AddReading("a", observe.Report{Since: start.Add(time.Minute), Problems: []string{"overflow\nkind: Secret\u2028"}, Pods: []observe.Pod{
 		next, pod("report-1-x"), pod("db-0", mesh.Call{Identity: identity("shop", "web"), Port: 5432}),

@@ -21,12 +21,11 @@ import (
 
 // Survey collects what is known about a namespace during a period. It is not safe for concurrent use.
 type Survey struct {
-	namespace, trustDomain string
+	namespace string
+	cluster   *Cluster
 
 	// Enforced holds the names of enforced policies. Applying a policy of the same name would put one in audit mode.
 	Enforced map[string]bool
-	// Callers names the pods at the addresses of plaintext callers.
-	Callers map[netip.Addr]string
 
 	pods     map[types.UID]*corev1.Pod // includes deleted ones
 	active   map[types.UID]bool        // the pods that were scheduled and unfinished at some time
@@ -36,10 +35,10 @@ type Survey struct {
 	gaps     map[string]bool
 }
 
-// New returns an empty Survey. Policies can name only callers of the trust domain.
-func New(namespace, trustDomain string) *Survey {
+// New returns an empty Survey.
+func New(namespace string, cluster *Cluster) *Survey {
 	return &Survey{
-		namespace: namespace, trustDomain: trustDomain, Enforced: map[string]bool{}, Callers: map[netip.Addr]string{},
+		namespace: namespace, cluster: cluster, Enforced: map[string]bool{},
 		pods: map[types.UID]*corev1.Pod{}, active: map[types.UID]bool{}, owners: map[types.UID]Owner{},
 		reports: map[string][]observe.Report{}, failures: map[string]error{}, gaps: map[string]bool{},
 	}
@@ -51,6 +50,7 @@ func (s *Survey) AddPod(pod *corev1.Pod) (needsOwner bool) {
 		_, known := s.owners[ref.UID]
 		needsOwner = !known
 	}
+	s.cluster.AddPod(pod)
 	s.pods[pod.UID] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: pod.Name, Labels: pod.Labels, OwnerReferences: pod.OwnerReferences}}
 	if pod.Status.PodIP != "" && !mesh.IsFinished(pod) {
 		s.active[pod.UID] = true
@@ -78,17 +78,23 @@ func (s *Survey) AddReading(agent string, r observe.Report, err error) {
 // HasReport reports whether any agent has answered.
 func (s *Survey) HasReport() bool { return len(s.reports) > 0 }
 
-// UnnamedCallers returns the addresses of plaintext callers that Callers lacks, sorted.
-func (s *Survey) UnnamedCallers() []netip.Addr {
-	unnamed := map[netip.Addr]bool{}
+// possiblePods returns the addresses of callers and destinations that may be pods and were not looked up, sorted.
+func (s *Survey) possiblePods() []netip.Addr {
+	addresses := map[netip.Addr]bool{}
 	for _, p := range s.observed() {
 		for _, caller := range p.Plaintext {
-			if _, named := s.Callers[caller.Source]; !named {
-				unnamed[caller.Source] = true
+			addresses[caller.Source] = true
+		}
+		for _, o := range p.Outside {
+			if len(o.Names) == 0 {
+				addresses[o.Address.Addr()] = true
 			}
 		}
 	}
-	return slices.SortedFunc(maps.Keys(unnamed), netip.Addr.Compare)
+	for ip := range s.cluster.pods {
+		delete(addresses, ip)
+	}
+	return slices.SortedFunc(maps.Keys(addresses), netip.Addr.Compare)
 }
 
 // observed may return a pod several times.
@@ -140,6 +146,16 @@ func (w *workload) String() string {
 	return strings.Join(names, ", ")
 }
 
+// traffic returns the sum of the pods' traffic.
+func (w *workload) traffic() (sum observe.Pod) {
+	for _, p := range w.pods {
+		sum.Calls = append(sum.Calls, p.Calls...)
+		sum.Plaintext = append(sum.Plaintext, p.Plaintext...)
+		sum.Outside = append(sum.Outside, p.Outside...)
+	}
+	return sum
+}
+
 // workloads groups the observed pods, and reports the pods that get no policy.
 func (s *Survey) workloads(r *Result) []*workload {
 	bySelector, seen := map[string]*workload{}, map[types.UID]bool{}
@@ -152,7 +168,7 @@ func (s *Survey) workloads(r *Result) []*workload {
 		o := s.ownerOf(pod)
 		if o.selectsAll() {
 			r.skipped.add("%s: its pods have no lasting label to select; add one", o)
-			r.addPlaintext(s, o.String(), p)
+			r.addPlaintext(s.cluster, o.String(), p.Plaintext, nil)
 			continue
 		}
 		key := fmt.Sprint(o.selector)

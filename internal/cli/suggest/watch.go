@@ -33,8 +33,8 @@ const (
 	maxReportBytes = 32 << 20
 	// parallelAgents is high, because a watch expires if unreachable agents delay its next reading for too long.
 	parallelAgents = 64
-	// maxCallerLookups limits the API requests for the pods of plaintext callers, in one poll.
-	maxCallerLookups = 20
+	// maxPodLookups limits the API requests for the pods at addresses, in one poll.
+	maxPodLookups = 20
 )
 
 // Watch fills a Survey from the API server and the agents.
@@ -72,7 +72,7 @@ func StartWatch(ctx context.Context, cluster *remote.Installation, namespace str
 		return nil, fmt.Errorf("namespace %s does not exist", namespace)
 	}
 	w := &Watch{
-		cluster: cluster, namespace: namespace, name: rand.Text(), survey: New(namespace, settings.TrustDomain),
+		cluster: cluster, namespace: namespace, name: rand.Text(), survey: New(namespace, NewCluster(settings)),
 		needsOwners: true,
 	}
 	if err := cmp.Or(w.listPods(ctx), w.listPolicies(ctx), w.listAgents(ctx)); err != nil {
@@ -98,6 +98,7 @@ func (w *Watch) Run(ctx context.Context, duration time.Duration) *Result {
 	defer cancel()
 	_ = run.Sleep(last, 2*hcm.CallLogWait) // last outlasts it
 	w.poll(last, true)
+	w.survey.cluster.Read(last, w.cluster, w.namespace)
 	return w.survey.Result(from, to)
 }
 
@@ -117,7 +118,7 @@ func (w *Watch) poll(ctx context.Context, last bool) {
 		note("the policies", w.listPolicies(ctx))
 	}
 	_ = w.readAgents(ctx, last) // the survey reports the failures
-	w.nameCallers(ctx)
+	w.findPods(ctx)
 }
 
 func (w *Watch) listPods(ctx context.Context) error {
@@ -216,10 +217,10 @@ func (w *Watch) readAgents(ctx context.Context, last bool) (first error) {
 	return first
 }
 
-// nameCallers looks for the pods of plaintext callers while they exist. Without permission, callers stay addresses.
-func (w *Watch) nameCallers(ctx context.Context) {
-	unnamed := w.survey.UnnamedCallers()
-	for _, ip := range unnamed[:min(len(unnamed), maxCallerLookups)] {
+// findPods looks for the pods of callers and destinations while they exist. Without permission, they stay addresses.
+func (w *Watch) findPods(ctx context.Context) {
+	unnamed := w.survey.possiblePods()
+	for _, ip := range unnamed[:min(len(unnamed), maxPodLookups)] {
 		pods := remote.Collection{Resource: corev1.SchemeGroupVersion.WithResource("pods")}
 		selector := remote.Selector{Fields: "status.podIP=" + ip.String()}
 		found, err := remote.Select[corev1.Pod](ctx, w.cluster, pods, selector)
@@ -230,11 +231,9 @@ func (w *Watch) nameCallers(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		w.survey.Callers[ip] = ""
-		for _, p := range found {
-			if !p.Spec.HostNetwork && (!mesh.IsFinished(&p) || len(found) == 1) {
-				w.survey.Callers[ip] = p.Namespace + "/" + p.Name
-			}
+		w.survey.cluster.pods[ip] = ""
+		for i := range found {
+			w.survey.cluster.AddPod(&found[i])
 		}
 	}
 }

@@ -90,7 +90,7 @@ func (n *nodes) read(name string, stop bool) observe.Report {
 
 // watch reads count agents three times. The period ends 30 s into the second round.
 func (n *nodes) watch(ctx context.Context, count int) *Survey {
-	w := &Watch{survey: New("shop", domain)}
+	w := &Watch{survey: newSurvey()}
 	n.setAgents(w, count)
 	w.readAgents(ctx, false)
 	<-time.After(interval)
@@ -146,7 +146,7 @@ func TestEachWatchThatLosesCallsIsReported(t *testing.T) {
 
 func TestAnAgentThatAppearsLateIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, w := &nodes{watches: map[string]*nodeWatch{}}, &Watch{survey: New("shop", domain)}
+		n, w := &nodes{watches: map[string]*nodeWatch{}}, &Watch{survey: newSurvey()}
 		defer w.Close()
 		for _, count := range []int{1, 2, 2} {
 			n.setAgents(w, count)

@@ -67,6 +67,8 @@ func (d Outside) Matches(host string, port uint32) bool {
 // Egress is the sum of the EgressPolicies of a pod. Nil allows all destinations.
 type Egress struct {
 	Allow []Outside `json:"allow,omitempty"` // sorted
+
+	Boundary Boundary `json:"boundary,omitzero"`
 }
 
 // Allows reports whether the pod may reach a port of a hostname or an IP address.

@@ -14,7 +14,7 @@ func (e *Egress) encode() *meshv1.Egress {
 	if e == nil {
 		return nil
 	}
-	m := &meshv1.Egress{}
+	m := &meshv1.Egress{AllPods: e.Boundary.AllPods, CheckEndpoints: e.Boundary.CheckEndpoints}
 	for _, d := range e.Allow {
 		one := &meshv1.Outside{Host: d.Host, Port: d.Port}
 		if d.ByAddress {
@@ -33,7 +33,7 @@ func (d *decoder) egress(path string, m *meshv1.Egress) *Egress {
 	allow := slices.Concat(d.outside(path+".allow", m.GetAllow(), false), d.outside(path+".allow_by_address", m.GetAllowByAddress(), true))
 	d.require(len(allow) <= MaxOutside, path, fmt.Sprintf("%d destinations exceed the limit of %d", len(allow), MaxOutside))
 	slices.SortFunc(allow, Outside.Compare)
-	return &Egress{Allow: slices.Compact(allow)}
+	return &Egress{Allow: slices.Compact(allow), Boundary: Boundary{AllPods: m.GetAllPods(), CheckEndpoints: m.GetCheckEndpoints()}}
 }
 
 func (d *decoder) outside(list string, destinations []*meshv1.Outside, byAddress bool) (out []Outside) {

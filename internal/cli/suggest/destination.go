@@ -1,0 +1,138 @@
+package suggest
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/routing/report"
+)
+
+// destination is a hostname, or else an address, that a rule must list.
+type destination struct {
+	address   netip.AddrPort
+	name      string
+	byAddress bool // the name needs match: Address
+}
+
+// destinations is all that a workload's EgressPolicy must allow.
+type destinations struct {
+	list    []destination
+	pods    bool             // it needs allowClusterPods
+	unnamed []netip.AddrPort // the addresses that may belong to a hostname that is unknown
+}
+
+// destinations decides how a policy lists each address.
+func (c *Cluster) destinations(seen []observe.Outside, h hints, n notes) (d destinations) {
+	resolved := map[netip.Addr][]string{} // one replica may have used a cached answer
+	for _, o := range seen {
+		if !o.Denied {
+			resolved[o.Address.Addr()] = append(resolved[o.Address.Addr()], slice.Filter(o.Names, isHostname)...)
+		}
+	}
+	var pods []string
+	var named []observe.Outside
+	for _, o := range seen {
+		switch ip := o.Address.Addr(); {
+		case o.Denied:
+			n.add("Left out: %s, which the enforced EgressPolicies do not list.", strings.Join(append([]string{o.Address.String()}, o.Names...), " "))
+		case c.isWatchedPod(ip):
+			pods = append(pods, c.pods[ip])
+		case len(resolved[ip])+len(h.found[ip]) > 0:
+			o.Names = c.hostnames(ip, resolved[ip], h.found[ip], n)
+			named = append(named, o)
+			if h.fixed[ip] || h.ownResolver {
+				d.list = append(d.list, destination{address: o.Address})
+				n.add("%s is also listed by address, because the pod's spec sets that address or its own DNS servers.", ip)
+			}
+		case h.fixed[ip] || ip.IsLinkLocalUnicast():
+			d.list = append(d.list, destination{address: o.Address})
+			n.add("%s is listed by address, because it is link-local or the pod's spec sets it.", ip)
+		default:
+			d.list = append(d.list, destination{address: o.Address})
+			d.unnamed = append(d.unnamed, o.Address)
+			n.add("No hostname is known for %s. If the application dials one, list that with match: Address instead, or a failover will be denied.", c.Describe(ip))
+		}
+	}
+	d.list = append(d.list, namedDestinations(named, n)...)
+	d.pods = len(pods) > 0
+	if d.pods {
+		slices.Sort(pods)
+		n.add("allowClusterPods allows every pod of the cluster, because the addresses of these pods can change: %s.", report.Abbreviate(slices.Compact(pods)))
+	}
+	return d
+}
+
+// hostnames returns the names to list for an address, sorted.
+func (c *Cluster) hostnames(ip netip.Addr, resolved, found []string, n notes) (names []string) {
+	if len(resolved) == 0 {
+		resolved = found
+		n.add("No DNS answer in the period named %s. It is the current address of %s; check that the application dials that name.", ip, report.Abbreviate(found))
+	}
+	for _, name := range resolved {
+		target := c.targetOf(name)
+		if target != name {
+			n.add("%s is the target of the ExternalName Service %s.", target, name)
+		}
+		names = append(names, target)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// namedDestinations keeps the name check, which also separates the sites on one address, for the hostnames and ports
+// whose connections all pass it.
+func namedDestinations(seen []observe.Outside, n notes) (list []destination) {
+	type site struct {
+		name string
+		port uint16
+	}
+	known, unknown, obstacles := map[site]bool{}, map[site]bool{}, map[site]string{}
+	for _, o := range seen {
+		for _, name := range o.Names {
+			s := site{name, o.Address.Port()}
+			for _, opening := range o.Openings {
+				if opening.Sent == observe.SentUnknown {
+					unknown[s] = true
+					continue
+				}
+				known[s] = true
+				obstacles[s] = max(obstacles[s], obstacle(o, opening)) // the same choice in any order
+			}
+		}
+	}
+	for s := range unknown {
+		if !known[s] {
+			obstacles[s] = "the start of its connections was not seen"
+		}
+	}
+	for _, o := range seen {
+		for _, name := range o.Names {
+			why := obstacles[site{name, o.Address.Port()}]
+			if why != "" {
+				n.add("Port %d of %s has match: Address, because %s. That also allows other sites at its addresses.", o.Address.Port(), name, why)
+			}
+			list = append(list, destination{address: o.Address, name: name, byAddress: why != ""})
+		}
+	}
+	return list
+}
+
+// obstacle returns why the name check would deny, delay or redirect a connection, or "".
+func obstacle(o observe.Outside, opening observe.Opening) string {
+	switch {
+	case opening.Sent == observe.SentProxy:
+		return "it is a forward proxy"
+	case opening.Sent == observe.SentNothing:
+		return "the client does not speak first"
+	case opening.Name == "":
+		return "the client sends no hostname"
+	case !slices.Contains(o.Names, opening.Name):
+		return "the client sends another hostname"
+	case opening.Sent != observe.SentTLS && opening.Sent != observe.SentHTTP:
+		return "the mesh reads no hostname from its connections"
+	}
+	return ""
+}

@@ -1,0 +1,37 @@
+package suggest
+
+import (
+	"maps"
+	"slices"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/routing/report"
+)
+
+// plaintextPorts opens the ports of the callers. It sets no CIDRs: a pod's address changes when it restarts, and the
+// source address of the API server or a load balancer depends on the node.
+func (c *Cluster) plaintextPorts(callers []observe.Plaintext, n notes) (open []configv1.PlaintextPort) {
+	sources := map[uint16][]string{}
+	for _, p := range callers {
+		sources[p.Port] = append(sources[p.Port], c.Describe(p.Source))
+	}
+	for _, port := range slices.Sorted(maps.Keys(sources)) {
+		who := report.Abbreviate(slices.Compact(slices.Sorted(slices.Values(sources[port]))))
+		switch {
+		case port == 0 || slices.Contains(mesh.ReservedPorts(), port):
+			n.add("Left out: plaintext from %s to port %d, which belongs to the mesh.", who, port)
+		case len(open) == maxPorts:
+			n.add("Left out: plaintext from %s to port %d, because a policy has at most %d plaintextPorts. List it in a second policy.", who, port, maxPorts)
+		default:
+			open = append(open, configv1.PlaintextPort{Port: int32(port)})
+			n.add("plaintextPorts opens port %d to every address and request, because %s had no identity. Add cidrs, or add the callers to the mesh and remove the entry.", port, who)
+		}
+	}
+	return open
+}
+
+func opens(list []configv1.PlaintextPort, port uint32) bool {
+	return slices.ContainsFunc(list, func(p configv1.PlaintextPort) bool { return uint32(p.Port) == port })
+}
