@@ -82,6 +82,7 @@ nav:
           - guides/envoy-gateway.md
       - Mesh:
           - guides/mesh-access.md
+          - guides/mesh-jwt.md
           - guides/mesh-lockdown.md
           - guides/mesh-routes.md
           - guides/mesh-http.md
@@ -139,6 +140,7 @@ nav:
           - reference/policy-precedence.md
           - reference/empty-fields.md
           - reference/accesspolicy.md
+          - reference/accesspolicy-auth.md
           - reference/egresspolicy.md
           - reference/suggest.md
           - reference/gatewayparameters.md

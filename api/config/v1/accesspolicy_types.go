@@ -47,6 +47,9 @@ type AccessPolicyList struct {
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="!has(self.allow) || !has(self.rules) && !has(self.mode)",message="allow cannot be combined with rules or mode; move its entries to rules, with action: Allow"
+// +kubebuilder:validation:XValidation:rule="has(self.jwt) == (has(self.rules) && self.rules.exists(r, has(r.jwt) || has(r.notJWT)))",message="spec.jwt and a rule with jwt or notJWT require each other; providers alone require no token"
+// +kubebuilder:validation:XValidation:rule="has(self.external) == (has(self.rules) && self.rules.exists(r, r.action == 'External'))",message="spec.external and a rule with action External require each other"
+// +kubebuilder:validation:XValidation:rule="!has(self.jwt) || !has(self.rules) || self.rules.all(r, (!has(r.jwt) || !has(r.jwt.issuers) || r.jwt.issuers.all(i, self.jwt.providers.exists(p, p.issuer == i))) && (!has(r.notJWT) || !has(r.notJWT.issuers) || r.notJWT.issuers.all(i, self.jwt.providers.exists(p, p.issuer == i))))",message="the issuers of a rule must be listed in spec.jwt.providers"
 type AccessPolicySpec struct {
 	// Pods of the policy's namespace to protect. An empty selector, {}, selects all of them.
 	// +required
@@ -72,6 +75,14 @@ type AccessPolicySpec struct {
 	// +listMapKey=port
 	// +kubebuilder:validation:MaxItems=16
 	PlaintextPorts []PlaintextPort `json:"plaintextPorts,omitempty"`
+
+	// Tokens that the rules with jwt or notJWT accept as valid.
+	// +optional
+	JWT *AccessJWT `json:"jwt,omitempty"`
+
+	// Authorization service of the rules with the action External.
+	// +optional
+	External *AccessExternalAuth `json:"external,omitempty"`
 
 	// Enforce denies calls. Audit lets them proceed, and logs and counts those that Enforce would deny. If absent,
 	// the policy is enforced.
@@ -103,7 +114,7 @@ type AccessRule struct {
 
 // AccessAction is the effect of an AccessPolicyRule.
 //
-// +kubebuilder:validation:Enum=Allow;Deny
+// +kubebuilder:validation:Enum=Allow;Deny;External
 type AccessAction string
 
 // Values of AccessAction.
@@ -118,8 +129,11 @@ const (
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="self.action != 'Allow' || has(self.from)",message="an Allow rule requires from; use namespace: '*' for all callers"
 // +kubebuilder:validation:XValidation:rule="has(self.ports) || !has(self.http) && !has(self.grpc)",message="http and grpc require ports, which the mesh then parses as HTTP; list the ports of the pod, not of its Service"
+// +kubebuilder:validation:XValidation:rule="has(self.ports) || !has(self.jwt) && !has(self.notJWT) && self.action != 'External'",message="jwt, notJWT and action External require ports, which the mesh then parses as HTTP"
+// +kubebuilder:validation:XValidation:rule="self.action != 'External' || !has(self.jwt) && !has(self.notJWT)",message="an External rule cannot have jwt or notJWT; move them to a Deny rule"
+// +kubebuilder:validation:XValidation:rule="self.action != 'Allow' || !has(self.notJWT) || has(self.jwt)",message="notJWT in an Allow rule requires jwt, because a caller can omit its token"
 type AccessPolicyRule struct {
-	// Whether the matching calls are allowed or denied.
+	// Whether the matching calls are allowed or denied. External is like Deny, unless spec.external approves the request.
 	// +required
 	Action AccessAction `json:"action"`
 
@@ -160,6 +174,14 @@ type AccessPolicyRule struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	GRPC []GRPCAccess `json:"grpc,omitempty"`
+
+	// Token that the request must also have. {} stands for every valid token.
+	// +optional
+	JWT *JWTMatch `json:"jwt,omitempty"`
+
+	// Token that the request must lack. A Deny rule with {} denies the requests without a valid token.
+	// +optional
+	NotJWT *JWTMatch `json:"notJWT,omitempty"`
 }
 
 // HTTPAccess matches the requests that satisfy all of its fields.

@@ -741,6 +741,7 @@ type Rule struct {
 	Requests []*RequestMatch `protobuf:"bytes,4,rep,name=requests,proto3" json:"requests,omitempty"`
 	// The callers that the rule does not match, as in Grant.
 	NotPrincipals []string `protobuf:"bytes,50,rep,name=not_principals,json=notPrincipals,proto3" json:"not_principals,omitempty"`
+	Check         *Check   `protobuf:"bytes,55,opt,name=check,proto3" json:"check,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -810,6 +811,77 @@ func (x *Rule) GetNotPrincipals() []string {
 	return nil
 }
 
+func (x *Rule) GetCheck() *Check {
+	if x != nil {
+		return x.Check
+	}
+	return nil
+}
+
+// Check is the part of a rule that the agent's auth service reads.
+type Check struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// token, external or settings. No request passes a check of another kind.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// JSON, which an agent rejects if it has an unknown field.
+	Spec string `protobuf:"bytes,2,opt,name=spec,proto3" json:"spec,omitempty"`
+	// The request headers that the policy sets, in lower case.
+	Headers       []string `protobuf:"bytes,3,rep,name=headers,proto3" json:"headers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Check) Reset() {
+	*x = Check{}
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Check) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Check) ProtoMessage() {}
+
+func (x *Check) ProtoReflect() protoreflect.Message {
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Check.ProtoReflect.Descriptor instead.
+func (*Check) Descriptor() ([]byte, []int) {
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Check) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Check) GetSpec() string {
+	if x != nil {
+		return x.Spec
+	}
+	return ""
+}
+
+func (x *Check) GetHeaders() []string {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
 // RequestMatch matches the HTTP requests that satisfy all of its fields.
 type RequestMatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -826,7 +898,7 @@ type RequestMatch struct {
 
 func (x *RequestMatch) Reset() {
 	*x = RequestMatch{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +910,7 @@ func (x *RequestMatch) String() string {
 func (*RequestMatch) ProtoMessage() {}
 
 func (x *RequestMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[9]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +923,7 @@ func (x *RequestMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestMatch.ProtoReflect.Descriptor instead.
 func (*RequestMatch) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RequestMatch) GetMethods() []string {
@@ -903,7 +975,7 @@ type HeaderMatch struct {
 
 func (x *HeaderMatch) Reset() {
 	*x = HeaderMatch{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +987,7 @@ func (x *HeaderMatch) String() string {
 func (*HeaderMatch) ProtoMessage() {}
 
 func (x *HeaderMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[10]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1000,7 @@ func (x *HeaderMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeaderMatch.ProtoReflect.Descriptor instead.
 func (*HeaderMatch) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HeaderMatch) GetName() string {
@@ -969,7 +1041,7 @@ type Egress struct {
 
 func (x *Egress) Reset() {
 	*x = Egress{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1053,7 @@ func (x *Egress) String() string {
 func (*Egress) ProtoMessage() {}
 
 func (x *Egress) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[11]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1066,7 @@ func (x *Egress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Egress.ProtoReflect.Descriptor instead.
 func (*Egress) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Egress) GetAllow() []*Outside {
@@ -1038,7 +1110,7 @@ type Outside struct {
 
 func (x *Outside) Reset() {
 	*x = Outside{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1122,7 @@ func (x *Outside) String() string {
 func (*Outside) ProtoMessage() {}
 
 func (x *Outside) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[12]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1135,7 @@ func (x *Outside) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outside.ProtoReflect.Descriptor instead.
 func (*Outside) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Outside) GetHost() string {
@@ -1091,7 +1163,7 @@ type Access struct {
 
 func (x *Access) Reset() {
 	*x = Access{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1175,7 @@ func (x *Access) String() string {
 func (*Access) ProtoMessage() {}
 
 func (x *Access) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[13]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1188,7 @@ func (x *Access) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Access.ProtoReflect.Descriptor instead.
 func (*Access) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Access) GetGrants() []*Grant {
@@ -1140,7 +1212,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1152,7 +1224,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[14]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1165,7 +1237,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Grant) GetPrincipal() string {
@@ -1194,7 +1266,7 @@ type Enrollment struct {
 
 func (x *Enrollment) Reset() {
 	*x = Enrollment{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1278,7 @@ func (x *Enrollment) String() string {
 func (*Enrollment) ProtoMessage() {}
 
 func (x *Enrollment) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[15]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1291,7 @@ func (x *Enrollment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrollment.ProtoReflect.Descriptor instead.
 func (*Enrollment) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Enrollment) GetMeshed() bool {
@@ -1278,7 +1350,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1362,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[16]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1375,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Service) GetNamespace() string {
@@ -1419,7 +1491,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1431,7 +1503,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[17]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1444,7 +1516,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Port) GetPort() uint32 {
@@ -1516,7 +1588,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1528,7 +1600,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[18]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1541,7 +1613,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Endpoint) GetIp() string {
@@ -1648,7 +1720,7 @@ type Topology struct {
 
 func (x *Topology) Reset() {
 	*x = Topology{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1732,7 @@ func (x *Topology) String() string {
 func (*Topology) ProtoMessage() {}
 
 func (x *Topology) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[19]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1745,7 @@ func (x *Topology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topology.ProtoReflect.Descriptor instead.
 func (*Topology) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Topology) GetZone() string {
@@ -1706,7 +1778,7 @@ type Peer struct {
 
 func (x *Peer) Reset() {
 	*x = Peer{}
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[20]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1790,7 @@ func (x *Peer) String() string {
 func (*Peer) ProtoMessage() {}
 
 func (x *Peer) ProtoReflect() protoreflect.Message {
-	mi := &file_api_mesh_v1_mesh_proto_msgTypes[20]
+	mi := &file_api_mesh_v1_mesh_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1803,7 @@ func (x *Peer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Peer.ProtoReflect.Descriptor instead.
 func (*Peer) Descriptor() ([]byte, []int) {
-	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{20}
+	return file_api_mesh_v1_mesh_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Peer) GetIp() string {
@@ -1848,7 +1920,7 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x05Rules\x12/\n" +
 	"\x06grants\x18\x01 \x03(\v2\x17.coxswain.mesh.v1.GrantR\x06grants\x12,\n" +
 	"\x05allow\x18\x02 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x05allow\x12*\n" +
-	"\x04deny\x18\x03 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x04deny\"\xb3\x01\n" +
+	"\x04deny\x18\x03 \x03(\v2\x16.coxswain.mesh.v1.RuleR\x04deny\"\xe2\x01\n" +
 	"\x04Rule\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -1856,7 +1928,12 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"principals\x12\x14\n" +
 	"\x05ports\x18\x03 \x03(\rR\x05ports\x12:\n" +
 	"\brequests\x18\x04 \x03(\v2\x1e.coxswain.mesh.v1.RequestMatchR\brequests\x12%\n" +
-	"\x0enot_principals\x182 \x03(\tR\rnotPrincipals\"\xb5\x01\n" +
+	"\x0enot_principals\x182 \x03(\tR\rnotPrincipals\x12-\n" +
+	"\x05check\x187 \x01(\v2\x17.coxswain.mesh.v1.CheckR\x05check\"I\n" +
+	"\x05Check\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04spec\x18\x02 \x01(\tR\x04spec\x12\x18\n" +
+	"\aheaders\x18\x03 \x03(\tR\aheaders\"\xb5\x01\n" +
 	"\fRequestMatch\x12\x18\n" +
 	"\amethods\x18\x01 \x03(\tR\amethods\x12\x14\n" +
 	"\x05paths\x18\x02 \x03(\tR\x05paths\x12\x1f\n" +
@@ -1951,7 +2028,7 @@ func file_api_mesh_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_api_mesh_v1_mesh_proto_rawDescData
 }
 
-var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_api_mesh_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_api_mesh_v1_mesh_proto_goTypes = []any{
 	(*Settings)(nil),       // 0: coxswain.mesh.v1.Settings
 	(*Telemetry)(nil),      // 1: coxswain.mesh.v1.Telemetry
@@ -1962,48 +2039,50 @@ var file_api_mesh_v1_mesh_proto_goTypes = []any{
 	(*PlaintextGrant)(nil), // 6: coxswain.mesh.v1.PlaintextGrant
 	(*Rules)(nil),          // 7: coxswain.mesh.v1.Rules
 	(*Rule)(nil),           // 8: coxswain.mesh.v1.Rule
-	(*RequestMatch)(nil),   // 9: coxswain.mesh.v1.RequestMatch
-	(*HeaderMatch)(nil),    // 10: coxswain.mesh.v1.HeaderMatch
-	(*Egress)(nil),         // 11: coxswain.mesh.v1.Egress
-	(*Outside)(nil),        // 12: coxswain.mesh.v1.Outside
-	(*Access)(nil),         // 13: coxswain.mesh.v1.Access
-	(*Grant)(nil),          // 14: coxswain.mesh.v1.Grant
-	(*Enrollment)(nil),     // 15: coxswain.mesh.v1.Enrollment
-	(*Service)(nil),        // 16: coxswain.mesh.v1.Service
-	(*Port)(nil),           // 17: coxswain.mesh.v1.Port
-	(*Endpoint)(nil),       // 18: coxswain.mesh.v1.Endpoint
-	(*Topology)(nil),       // 19: coxswain.mesh.v1.Topology
-	(*Peer)(nil),           // 20: coxswain.mesh.v1.Peer
+	(*Check)(nil),          // 9: coxswain.mesh.v1.Check
+	(*RequestMatch)(nil),   // 10: coxswain.mesh.v1.RequestMatch
+	(*HeaderMatch)(nil),    // 11: coxswain.mesh.v1.HeaderMatch
+	(*Egress)(nil),         // 12: coxswain.mesh.v1.Egress
+	(*Outside)(nil),        // 13: coxswain.mesh.v1.Outside
+	(*Access)(nil),         // 14: coxswain.mesh.v1.Access
+	(*Grant)(nil),          // 15: coxswain.mesh.v1.Grant
+	(*Enrollment)(nil),     // 16: coxswain.mesh.v1.Enrollment
+	(*Service)(nil),        // 17: coxswain.mesh.v1.Service
+	(*Port)(nil),           // 18: coxswain.mesh.v1.Port
+	(*Endpoint)(nil),       // 19: coxswain.mesh.v1.Endpoint
+	(*Topology)(nil),       // 20: coxswain.mesh.v1.Topology
+	(*Peer)(nil),           // 21: coxswain.mesh.v1.Peer
 }
 var file_api_mesh_v1_mesh_proto_depIdxs = []int32{
 	3,  // 0: coxswain.mesh.v1.RoutedPort.port:type_name -> coxswain.mesh.v1.PortRef
 	3,  // 1: coxswain.mesh.v1.RoutedPort.backends:type_name -> coxswain.mesh.v1.PortRef
-	15, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
-	13, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
+	16, // 2: coxswain.mesh.v1.Workload.enrollment:type_name -> coxswain.mesh.v1.Enrollment
+	14, // 3: coxswain.mesh.v1.Workload.access:type_name -> coxswain.mesh.v1.Access
 	7,  // 4: coxswain.mesh.v1.Workload.rules:type_name -> coxswain.mesh.v1.Rules
 	7,  // 5: coxswain.mesh.v1.Workload.audit:type_name -> coxswain.mesh.v1.Rules
-	11, // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
-	11, // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
+	12, // 6: coxswain.mesh.v1.Workload.egress:type_name -> coxswain.mesh.v1.Egress
+	12, // 7: coxswain.mesh.v1.Workload.egress_audit:type_name -> coxswain.mesh.v1.Egress
 	7,  // 8: coxswain.mesh.v1.Workload.extended_rules:type_name -> coxswain.mesh.v1.Rules
 	7,  // 9: coxswain.mesh.v1.Workload.extended_audit:type_name -> coxswain.mesh.v1.Rules
 	6,  // 10: coxswain.mesh.v1.Workload.plaintext:type_name -> coxswain.mesh.v1.PlaintextGrant
 	6,  // 11: coxswain.mesh.v1.Workload.plaintext_audit:type_name -> coxswain.mesh.v1.PlaintextGrant
-	14, // 12: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
+	15, // 12: coxswain.mesh.v1.Rules.grants:type_name -> coxswain.mesh.v1.Grant
 	8,  // 13: coxswain.mesh.v1.Rules.allow:type_name -> coxswain.mesh.v1.Rule
 	8,  // 14: coxswain.mesh.v1.Rules.deny:type_name -> coxswain.mesh.v1.Rule
-	9,  // 15: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
-	10, // 16: coxswain.mesh.v1.RequestMatch.headers:type_name -> coxswain.mesh.v1.HeaderMatch
-	12, // 17: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
-	12, // 18: coxswain.mesh.v1.Egress.allow_by_address:type_name -> coxswain.mesh.v1.Outside
-	14, // 19: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
-	17, // 20: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
-	18, // 21: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	18, // 22: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	10, // 15: coxswain.mesh.v1.Rule.requests:type_name -> coxswain.mesh.v1.RequestMatch
+	9,  // 16: coxswain.mesh.v1.Rule.check:type_name -> coxswain.mesh.v1.Check
+	11, // 17: coxswain.mesh.v1.RequestMatch.headers:type_name -> coxswain.mesh.v1.HeaderMatch
+	13, // 18: coxswain.mesh.v1.Egress.allow:type_name -> coxswain.mesh.v1.Outside
+	13, // 19: coxswain.mesh.v1.Egress.allow_by_address:type_name -> coxswain.mesh.v1.Outside
+	15, // 20: coxswain.mesh.v1.Access.grants:type_name -> coxswain.mesh.v1.Grant
+	18, // 21: coxswain.mesh.v1.Service.ports:type_name -> coxswain.mesh.v1.Port
+	19, // 22: coxswain.mesh.v1.Port.endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	19, // 23: coxswain.mesh.v1.Port.remote_endpoints:type_name -> coxswain.mesh.v1.Endpoint
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_api_mesh_v1_mesh_proto_init() }
@@ -2011,14 +2090,14 @@ func file_api_mesh_v1_mesh_proto_init() {
 	if File_api_mesh_v1_mesh_proto != nil {
 		return
 	}
-	file_api_mesh_v1_mesh_proto_msgTypes[16].OneofWrappers = []any{}
+	file_api_mesh_v1_mesh_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_api_mesh_v1_mesh_proto_rawDesc), len(file_api_mesh_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

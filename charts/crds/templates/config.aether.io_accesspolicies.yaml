@@ -120,6 +120,303 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: atomic
+              external:
+                description: Authorization service of the rules with the action External.
+                properties:
+                  allRequestHeaders:
+                    description: Includes all of the caller's headers in an HTTP check.
+                    type: boolean
+                  allowAny2xx:
+                    description: Approves a request if the service responds with any
+                      status from 200 to 299. By default, only 200 does.
+                    type: boolean
+                  backendRef:
+                    description: Service to ask.
+                    properties:
+                      name:
+                        description: Name of the Service.
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      namespace:
+                        description: 'Namespace of the Service. Default: that of the
+                          policy.'
+                        maxLength: 63
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                      port:
+                        description: Port of the Service.
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                    required:
+                    - name
+                    - port
+                    type: object
+                  identityHeaders:
+                    description: Headers that the service may set for the pod. The
+                      caller's values are removed, except that of Authorization.
+                    items:
+                      description: AuthIdentityHeader is the name of a header that
+                        tells the backend who the client is.
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: the header is reserved for the proxy
+                        rule: '!self.matches(''(?i)^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|cookie|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$'')'
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
+                  path:
+                    description: Path and query of every HTTP check. If absent, a
+                      check has the path of the caller's request.
+                    maxLength: 256
+                    pattern: ^/[-A-Za-z0-9._~/]*(\?[!$-~]*)?$
+                    type: string
+                  pathPrefix:
+                    description: Prefix for the path of the caller's request in an
+                      HTTP check.
+                    maxLength: 256
+                    pattern: ^/[-A-Za-z0-9._~/]*$
+                    type: string
+                  protocol:
+                    description: HTTP, or GRPC for the service envoy.service.auth.v3.Authorization.
+                    enum:
+                    - HTTP
+                    - GRPC
+                    type: string
+                  requestHeaders:
+                    description: |-
+                      Headers of the caller to include in an HTTP check, in addition to Host, Authorization, Cookie and
+                      the forwarding headers. A gRPC check includes all headers.
+                    items:
+                      description: AuthHeaderName is the name of an HTTP header.
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
+                  timeoutMilliseconds:
+                    description: Milliseconds to wait for the service before responding
+                      with 503. Default 2000.
+                    format: int32
+                    maximum: 30000
+                    minimum: 1
+                    type: integer
+                  url:
+                    description: |-
+                      URL of every check. gRPC ignores its path. Without backendRef, the agent connects to its host, and
+                      127.0.0.1 is the pod itself.
+                    maxLength: 1024
+                    pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
+                    type: string
+                required:
+                - protocol
+                type: object
+                x-kubernetes-validations:
+                - message: path, pathPrefix, requestHeaders, allRequestHeaders and
+                    allowAny2xx require protocol HTTP
+                  rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.pathPrefix)
+                    || has(self.requestHeaders) || has(self.allRequestHeaders) ||
+                    has(self.allowAny2xx))
+                - message: set at most one of path, pathPrefix and url
+                  rule: '[has(self.path), has(self.pathPrefix), has(self.url)].filter(set,
+                    set).size() <= 1'
+                - message: set backendRef, url or both
+                  rule: has(self.backendRef) || has(self.url)
+                - message: identityHeaders cannot list X-Forwarded-Client-Cert, which
+                    the mesh sets
+                  rule: '!has(self.identityHeaders) || self.identityHeaders.all(h,
+                    h.lowerAscii() != ''x-forwarded-client-cert'')'
+              jwt:
+                description: Tokens that the rules with jwt or notJWT accept as valid.
+                properties:
+                  claimHeaders:
+                    description: Claims of a valid token to pass to the pod in headers.
+                      The caller's values are removed.
+                    items:
+                      description: JWTClaimHeader copies a claim to a request header.
+                      properties:
+                        claim:
+                          description: Name of the claim, or a JSON Pointer such as
+                            /address/country.
+                          maxLength: 256
+                          pattern: ^([^/].*|(/([^/~]|~[01])+)+)$
+                          type: string
+                        header:
+                          description: Header to set.
+                          maxLength: 64
+                          pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: the header is reserved for the proxy
+                            rule: '!self.matches(''(?i)^(x-envoy-.*|x-aether-.*|x-forwarded-(for|host|port|proto)|host|cookie|connection|content-length|keep-alive|proxy-connection|te|trailer|transfer-encoding|upgrade)$'')'
+                        listFormat:
+                          description: 'Format of a claim that is a list: JSON in
+                            base64, or its items joined by commas. Default Base64JSON.'
+                          enum:
+                          - Base64JSON
+                          - CommaSeparated
+                          type: string
+                      required:
+                      - claim
+                      - header
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - header
+                    x-kubernetes-list-type: map
+                  fromCookie:
+                    description: Cookie that holds the token.
+                    maxLength: 64
+                    pattern: ^[-A-Za-z0-9._]+$
+                    type: string
+                  fromHeader:
+                    description: 'Header whose whole value is the token. By default,
+                      the token follows "Authorization: Bearer".'
+                    maxLength: 64
+                    pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                    type: string
+                  providers:
+                    description: Issuers to trust.
+                    items:
+                      description: AccessJWTProvider is an issuer of tokens. The node's
+                        agent fetches its keys with the pod's address and identity.
+                      properties:
+                        audiences:
+                          description: Values of which the aud claim must contain
+                            one. If absent, tokens for every audience are accepted.
+                          items:
+                            description: JWTValue is the value of a claim.
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
+                        backendRef:
+                          description: Service that serves discoveryURL. If absent,
+                            the agent connects to the URL's host.
+                          properties:
+                            name:
+                              description: Name of the Service.
+                              maxLength: 63
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            namespace:
+                              description: 'Namespace of the Service. Default: that
+                                of the policy.'
+                              maxLength: 63
+                              minLength: 1
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            port:
+                              description: Port of the Service.
+                              format: int32
+                              maximum: 65535
+                              minimum: 1
+                              type: integer
+                          required:
+                          - name
+                          - port
+                          type: object
+                        discoveryURL:
+                          description: |-
+                            URL of the issuer's metadata. Default: the issuer, followed by /.well-known/openid-configuration. Requests
+                            for the issuer's scheme, host and port go to those of this URL.
+                          maxLength: 1024
+                          pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
+                          type: string
+                        issuer:
+                          description: Value of the iss claim.
+                          maxLength: 256
+                          minLength: 1
+                          type: string
+                        keys:
+                          description: Public keys of the issuer. If absent, they
+                            are discovered.
+                          properties:
+                            inline:
+                              description: The key set as JSON.
+                              maxLength: 65536
+                              minLength: 1
+                              type: string
+                            remote:
+                              description: Endpoint that serves the key set.
+                              properties:
+                                backendRef:
+                                  description: Service to connect to. If absent, the
+                                    agent connects to the URL's host.
+                                  properties:
+                                    name:
+                                      description: Name of the Service.
+                                      maxLength: 63
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      type: string
+                                    namespace:
+                                      description: 'Namespace of the Service. Default:
+                                        that of the policy.'
+                                      maxLength: 63
+                                      minLength: 1
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      type: string
+                                    port:
+                                      description: Port of the Service.
+                                      format: int32
+                                      maximum: 65535
+                                      minimum: 1
+                                      type: integer
+                                  required:
+                                  - name
+                                  - port
+                                  type: object
+                                url:
+                                  description: URL to request. With https, the server
+                                    needs a certificate of a public CA.
+                                  maxLength: 1024
+                                  pattern: ^https?://[-A-Za-z0-9.:\[\]]+([/?][!$-~]*)?$
+                                  type: string
+                              required:
+                              - url
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: set exactly one of inline and remote
+                            rule: has(self.inline) != has(self.remote)
+                      required:
+                      - issuer
+                      type: object
+                      x-kubernetes-validations:
+                      - message: discoveryURL and backendRef have no effect with keys;
+                          remove them
+                        rule: '!has(self.keys) || !has(self.discoveryURL) && !has(self.backendRef)'
+                      - message: set keys or discoveryURL, because the issuer is not
+                          a URL
+                        rule: has(self.keys) || has(self.discoveryURL) || self.issuer.matches('^https?://[^/
+                          ]')
+                    maxItems: 4
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - issuer
+                    x-kubernetes-list-type: map
+                required:
+                - providers
+                type: object
+                x-kubernetes-validations:
+                - message: set at most one of fromHeader and fromCookie
+                  rule: '!(has(self.fromHeader) && has(self.fromCookie))'
+                - message: claimHeaders cannot set Authorization, X-Forwarded-Client-Cert
+                    or the header in fromHeader
+                  rule: '!has(self.claimHeaders) || self.claimHeaders.all(h, !(h.header.lowerAscii()
+                    in [''authorization'', ''x-forwarded-client-cert'']) && !(has(self.fromHeader)
+                    && h.header.lowerAscii() == self.fromHeader.lowerAscii()))'
               mode:
                 description: |-
                   Enforce denies calls. Audit lets them proceed, and logs and counts those that Enforce would deny. If absent,
@@ -230,9 +527,11 @@ spec:
                   properties:
                     action:
                       description: Whether the matching calls are allowed or denied.
+                        External is like Deny, unless spec.external approves the request.
                       enum:
                       - Allow
                       - Deny
+                      - External
                       type: string
                     from:
                       description: Callers. A Deny rule without callers matches all
@@ -476,6 +775,54 @@ spec:
                       minItems: 1
                       type: array
                       x-kubernetes-list-type: atomic
+                    jwt:
+                      description: Token that the request must also have. {} stands
+                        for every valid token.
+                      properties:
+                        issuers:
+                          description: Issuers from spec.jwt.providers. If absent,
+                            all of them match.
+                          items:
+                            description: JWTValue is the value of a claim.
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          maxItems: 4
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
+                        requiredClaims:
+                          description: Claims that the token must all have.
+                          items:
+                            description: JWTRequiredClaim is a condition on one claim.
+                            properties:
+                              claim:
+                                description: Name of the claim, or a JSON Pointer
+                                  such as /realm_access/roles.
+                                maxLength: 256
+                                pattern: ^([^/].*|(/([^/~]|~[01])+)+)$
+                                type: string
+                              values:
+                                description: The claim must equal one of these values
+                                  or, if it is a list, contain one.
+                                items:
+                                  description: JWTValue is the value of a claim.
+                                  maxLength: 256
+                                  minLength: 1
+                                  type: string
+                                maxItems: 64
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: set
+                            required:
+                            - claim
+                            - values
+                            type: object
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
                     notFrom:
                       description: Callers that the rule does not match, even if from
                         lists them.
@@ -505,6 +852,54 @@ spec:
                       minItems: 1
                       type: array
                       x-kubernetes-list-type: atomic
+                    notJWT:
+                      description: Token that the request must lack. A Deny rule with
+                        {} denies the requests without a valid token.
+                      properties:
+                        issuers:
+                          description: Issuers from spec.jwt.providers. If absent,
+                            all of them match.
+                          items:
+                            description: JWTValue is the value of a claim.
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          maxItems: 4
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
+                        requiredClaims:
+                          description: Claims that the token must all have.
+                          items:
+                            description: JWTRequiredClaim is a condition on one claim.
+                            properties:
+                              claim:
+                                description: Name of the claim, or a JSON Pointer
+                                  such as /realm_access/roles.
+                                maxLength: 256
+                                pattern: ^([^/].*|(/([^/~]|~[01])+)+)$
+                                type: string
+                              values:
+                                description: The claim must equal one of these values
+                                  or, if it is a list, contain one.
+                                items:
+                                  description: JWTValue is the value of a claim.
+                                  maxLength: 256
+                                  minLength: 1
+                                  type: string
+                                maxItems: 64
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: set
+                            required:
+                            - claim
+                            - values
+                            type: object
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
                     ports:
                       description: TCP ports of the pod, not of a Service. If absent,
                         all ports match.
@@ -531,6 +926,16 @@ spec:
                   - message: http and grpc require ports, which the mesh then parses
                       as HTTP; list the ports of the pod, not of its Service
                     rule: has(self.ports) || !has(self.http) && !has(self.grpc)
+                  - message: jwt, notJWT and action External require ports, which
+                      the mesh then parses as HTTP
+                    rule: has(self.ports) || !has(self.jwt) && !has(self.notJWT) &&
+                      self.action != 'External'
+                  - message: an External rule cannot have jwt or notJWT; move them
+                      to a Deny rule
+                    rule: self.action != 'External' || !has(self.jwt) && !has(self.notJWT)
+                  - message: notJWT in an Allow rule requires jwt, because a caller
+                      can omit its token
+                    rule: self.action != 'Allow' || !has(self.notJWT) || has(self.jwt)
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: atomic
@@ -541,6 +946,19 @@ spec:
             - message: 'allow cannot be combined with rules or mode; move its entries
                 to rules, with action: Allow'
               rule: '!has(self.allow) || !has(self.rules) && !has(self.mode)'
+            - message: spec.jwt and a rule with jwt or notJWT require each other;
+                providers alone require no token
+              rule: has(self.jwt) == (has(self.rules) && self.rules.exists(r, has(r.jwt)
+                || has(r.notJWT)))
+            - message: spec.external and a rule with action External require each
+                other
+              rule: has(self.external) == (has(self.rules) && self.rules.exists(r,
+                r.action == 'External'))
+            - message: the issuers of a rule must be listed in spec.jwt.providers
+              rule: '!has(self.jwt) || !has(self.rules) || self.rules.all(r, (!has(r.jwt)
+                || !has(r.jwt.issuers) || r.jwt.issuers.all(i, self.jwt.providers.exists(p,
+                p.issuer == i))) && (!has(r.notJWT) || !has(r.notJWT.issuers) || r.notJWT.issuers.all(i,
+                self.jwt.providers.exists(p, p.issuer == i))))'
           status:
             description: AccessPolicyStatus is the observed state of an AccessPolicy
               or an EgressPolicy.

@@ -46,7 +46,7 @@ var plainFields = set(`
 var looseFields = set(`value values path paths notPaths pattern realm contentType contentTypes strictTransportSecurity image audiences dir`)
 
 // urlFields hold URLs or paths, which remain without their user information, query and fragment.
-var urlFields = set(`url uri issuer discoveryURL signInURL postLogoutURL authorizationEndpoint endSessionEndpoint
+var urlFields = set(`url uri issuer issuers discoveryURL signInURL postLogoutURL authorizationEndpoint endSessionEndpoint
 	path pathPrefix logoutPath redirectPath replaceFullPath replacePrefixMatch otelEndpoint`)
 
 // plainMaps are the maps with arbitrary keys whose values remain.

@@ -14,7 +14,7 @@ import (
 // lintShadowedRules reports the Allow rules of a policy whose calls all match one of its Deny rules.
 func (a *analysis) lintShadowedRules(k object.Key, p podpolicy.Policy) {
 	for _, allow := range p.Allow {
-		if i := slices.IndexFunc(p.Deny, func(deny mesh.Rule) bool { return denyCovers(deny, allow) }); i >= 0 {
+		if i := slices.IndexFunc(p.Deny, func(deny mesh.Rule) bool { return deny.Check == nil && denyCovers(deny, allow) }); i >= 0 {
 			a.report(k, code.AccessShadowed, RulePath(allow), "the rule allows nothing, because the Deny rule %s matches all its calls and takes precedence; narrow or remove that rule", RulePath(p.Deny[i]))
 		}
 	}

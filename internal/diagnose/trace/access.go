@@ -75,6 +75,7 @@ func (a *attempt) decideAccess(in delivery, p pod, port uint32) {
 	}
 	byDefault := a.defaultOf(s.namespace)
 	sum := podpolicy.SumAccess(s.list, byDefault.value, a.installation.trustDomain())
+	in.call = passingChecks(sum, in.call)
 	if in.plaintext != "" {
 		a.decidePlaintext(&d, in.plaintext, s, sum, byDefault)
 		if a.in.Config.Live && mesh.IsStrictPending(p.Pod) {
@@ -89,6 +90,7 @@ func (a *attempt) decideAccess(in delivery, p pod, port uint32) {
 			d.withAudit(a.accessRuling(audited, sum.Audit, in.call, sum.ByDefault, byDefault))
 		}
 		d.Candidates = append(a.invalidCandidates(s, d), a.accessCandidates(s, d, in.call)...)
+		d.doubt(checkDoubt(sum, in.call))
 	}
 	if parsed := (&mesh.Access{Rules: sum.Rules, Audit: sum.Audit}).RequestPorts(); a.request.protocol == gatewayv1.TCPProtocolType && slices.Contains(parsed, port) {
 		a.note("a rule has http or grpc for port %d, so the mesh parses it and breaks protocols other than HTTP and TLS; use an http URL to trace a request", port)
@@ -193,7 +195,7 @@ func (t *tracer) accessCandidates(s podPolicies, d Decision, call mesh.Call) (li
 			}
 		}
 		for _, r := range p.Deny {
-			if d.Verdict == Denied || r.Matches(call, true) {
+			if d.Verdict == Denied || r.Check != nil || r.Matches(call, true) {
 				continue
 			}
 			if field, message := mismatchOf(r, call, true); field != fieldCaller && field != fieldPort {

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"net/netip"
+	"strings"
 	"time"
 )
 
@@ -50,6 +51,11 @@ type Discovery struct {
 	OtherHosts bool `json:"otherHosts,omitempty"`
 }
 
+// DiscoveryURL returns the default URL of an issuer's metadata (OpenID Connect Discovery 1.0, 4).
+func DiscoveryURL(issuer string) string {
+	return strings.TrimSuffix(issuer, "/") + "/.well-known/openid-configuration"
+}
+
 // Keys is a key set. At most one field is set.
 type Keys struct {
 	Local  string   `json:"local,omitempty"` // from [ParseKeys]
@@ -73,6 +79,19 @@ type Claims struct {
 type RequiredClaim struct {
 	Path   []string `json:"path"` // keys of nested objects
 	Values []string `json:"values"`
+}
+
+// ClaimPath returns the keys that lead to a claim. A name that starts with a slash is a JSON Pointer.
+func ClaimPath(name string) []string {
+	pointer, nested := strings.CutPrefix(name, "/")
+	if !nested {
+		return []string{name}
+	}
+	keys, unescape := strings.Split(pointer, "/"), strings.NewReplacer("~1", "/", "~0", "~")
+	for i := range keys {
+		keys[i] = unescape.Replace(keys[i])
+	}
+	return keys
 }
 
 // ClaimHeader copies a claim to a request header.

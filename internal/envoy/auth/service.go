@@ -41,19 +41,27 @@ type Check struct {
 	Alternatives  *Alternatives `json:"alternatives,omitempty"`
 }
 
-// DecodeCheck reads a check from its resource. It rejects unknown fields, which could restrict access.
-func DecodeCheck(r *resource.Resource) (Check, error) {
+// DecodeCheck reads a check from its resource.
+func DecodeCheck(r *resource.Resource) (Check, error) { return decodeSecret[Check](r) }
+
+func decodeSecret[T Check | Pod](r *resource.Resource) (value T, err error) {
 	var secret tlsv3.Secret
-	if err := proto.Unmarshal(r.Payload, &secret); err != nil {
-		return Check{}, fmt.Errorf("decode %s: %w", r.Name, err)
+	err = proto.Unmarshal(r.Payload, &secret)
+	if err == nil {
+		value, err = Decode[T](secret.GetGenericSecret().GetSecret().GetInlineBytes())
 	}
-	decoder := json.NewDecoder(bytes.NewReader(secret.GetGenericSecret().GetSecret().GetInlineBytes()))
+	if err != nil {
+		return value, fmt.Errorf("decode %s: %w", r.Name, err)
+	}
+	return value, nil
+}
+
+// Decode reads JSON. It rejects unknown fields, which could restrict access.
+func Decode[T Check | Pod | PodSettings | TokenCondition](text []byte) (value T, err error) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	var c Check
-	if err := decoder.Decode(&c); err != nil {
-		return Check{}, fmt.Errorf("decode %s: %w", r.Name, err)
-	}
-	return c, nil
+	err = decoder.Decode(&value)
+	return value, err
 }
 
 // publishCheck adds a check to the resources. Its name has a hash of its content, so a route changes to a new

@@ -26,7 +26,7 @@ const (
 	maxCallHeaders = 10_000
 )
 
-// AuthSocket returns the path at which aether-proxy serves the auth service.
+// AuthSocket returns the path at which aether-proxy or aether-agent serves the auth service.
 func AuthSocket(xdsSocket string) string { return filepath.Join(filepath.Dir(xdsSocket), "auth.sock") }
 
 // CallSocket returns the path at which Envoy forwards the requests of the auth service to backends.
@@ -37,12 +37,7 @@ func CallSocket(adminSocket string) string {
 // configureAuth connects Envoy and the auth service in both directions (ADR 0061).
 func (c Config) configureAuth(m *bootstrapv3.Bootstrap) error {
 	var p wire.Packer
-	service, err := localServer(wire.AuthCluster, AuthSocket(c.XDSSocket))
-	p.Check(err)
-	service.CircuitBreakers = &clusterv3.CircuitBreakers{Thresholds: []*clusterv3.CircuitBreakers_Thresholds{{
-		MaxPendingRequests: wrapperspb.UInt32(maxChecks), MaxRequests: wrapperspb.UInt32(maxChecks),
-	}}}
-	m.StaticResources.Clusters = append(m.StaticResources.Clusters, service)
+	m.StaticResources.Clusters = append(m.StaticResources.Clusters, c.authCluster(&p))
 	m.StaticResources.Listeners = append(m.StaticResources.Listeners, &listenerv3.Listener{
 		Name: callName, Address: wire.Pipe(CallSocket(c.AdminSocket), adminMode), IgnoreGlobalConnLimit: true,
 		EnableReusePort: wrapperspb.Bool(false),
@@ -53,6 +48,15 @@ func (c Config) configureAuth(m *bootstrapv3.Bootstrap) error {
 	})
 	m.GetLayeredRuntime().GetLayers()[0].GetStaticLayer().Fields[wire.AuthRuntimeKey] = structpb.NewNumberValue(100)
 	return p.Err()
+}
+
+func (c Config) authCluster(p *wire.Packer) *clusterv3.Cluster {
+	service, err := localServer(wire.AuthCluster, AuthSocket(c.XDSSocket))
+	p.Check(err)
+	service.CircuitBreakers = &clusterv3.CircuitBreakers{Thresholds: []*clusterv3.CircuitBreakers_Thresholds{{
+		MaxPendingRequests: wrapperspb.UInt32(maxChecks), MaxRequests: wrapperspb.UInt32(maxChecks),
+	}}}
+	return service
 }
 
 // callManager forwards each request to the cluster that it names. The service sets the deadline.

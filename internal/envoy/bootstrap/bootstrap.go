@@ -144,7 +144,7 @@ func New(c Config) ([]byte, error) {
 		StatsEviction:      &bootstrapv3.Bootstrap_StatsEvictionInterval{StatsEvictionInterval: durationpb.New(evict)},
 	}
 	if c.Mesh {
-		if err := configureMesh(m); err != nil {
+		if err := c.configureMesh(m); err != nil {
 			return nil, fmt.Errorf("bootstrap: %w", err)
 		}
 	} else if err := c.configureAuth(m); err != nil {

@@ -14,7 +14,7 @@ import (
 const internalBufferKiB = 64
 
 // configureMesh adds the settings of a node's Envoy.
-func configureMesh(m *bootstrapv3.Bootstrap) error {
+func (c Config) configureMesh(m *bootstrapv3.Bootstrap) error {
 	// A node has a cluster for every Service port in the mesh, and never uses most of them.
 	m.ClusterManager = &bootstrapv3.ClusterManager{EnableDeferredClusterCreation: true}
 	m.DeferredStatOptions = &bootstrapv3.Bootstrap_DeferredStatOptions{EnableDeferredCreationStats: true}
@@ -28,5 +28,6 @@ func configureMesh(m *bootstrapv3.Bootstrap) error {
 	}))
 	m.StaticResources.Listeners = append(m.StaticResources.Listeners, listener)
 	m.StaticResources.Clusters = append(m.StaticResources.Clusters, clusters...)
+	m.StaticResources.Clusters = append(m.StaticResources.Clusters, c.authCluster(&p))
 	return p.Err()
 }

@@ -95,6 +95,7 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 		m.ForwardClientCertDetails = hcmv3.HttpConnectionManager_SANITIZE_SET
 		m.SetCurrentClientCertDetails = &hcmv3.HttpConnectionManager_SetCurrentClientCertDetails{Uri: true}
 		markRetriable(m.GetLocalReplyConfig())
+		m.LocalReplyConfig.Mappers = append(m.LocalReplyConfig.Mappers, checkReplies()...)
 		m.LocalReplyConfig.Mappers = append(m.LocalReplyConfig.Mappers, p.denialReply()) // a denial is not retriable
 	} else {
 		m.Http2ProtocolOptions.InitialStreamWindowSize = wrapperspb.UInt32(MeshRetryBuffer)
@@ -165,6 +166,7 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		restore.RequestMutations = append(restore.RequestMutations, p.setClientCert())
 	}
 	if p.Inbound {
+		filters = append(filters, checkFilter(pack))
 		use(accessFilter, &rbacv3.RBAC{})
 		restore.RequestTrailersMutations = removeClientCert()
 	} else {

@@ -145,7 +145,9 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 		return nil, err
 	}
 	var b builder
-	b.addScope(p.side(true).InboundRoutes(&b.Packer, p.requestRules(&b), p.Strict))
+	routes := p.side(true).InboundRoutes(&b.Packer, p.requestRules(&b), p.Strict)
+	p.addChecks(&b, routes)
+	b.addScope(routes)
 	b.add(p.relayCluster(), p.toRelay(&b))
 	for _, role := range p.roles() {
 		var l *listenerv3.Listener

@@ -89,7 +89,7 @@ func (m requestMatcher) entries(r *mesh.Rules, v mesh.Visibility) (entries []*ru
 		deny := action == rbacconfigv3.RBAC_DENY
 		for _, whole := range rules {
 			if one, possible := whole.Reduce(v, deny); possible {
-				entries = append(entries, &rule{Predicate: wire.AllOf(m.mayMatch(one.Requests, deny), m.from(one), m.requests(one.Requests, deny)), OnMatch: m.action(one.Name, action)})
+				entries = append(entries, &rule{Predicate: wire.AllOf(m.mayMatch(one.Requests, deny), m.from(one), m.check(one, deny), m.requests(one.Requests, deny)), OnMatch: m.action(one.Name, action)})
 			}
 		}
 	}

@@ -39,6 +39,7 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/proxy/authservice"
 	"aether.io/aether/internal/proxy/core"
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/proxy/livestats"
@@ -71,6 +72,7 @@ type agent struct {
 	auditor              *watch.Auditor
 	meshFile             *meshfile.Source
 	reconciler           *reconcile.Reconciler
+	auth                 *authservice.Mesh
 	plugin               *cni.Server
 	installer            *install.Installer
 	handover             *handover.Coordinator
@@ -97,7 +99,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err := a.setupHandover(ctx); err != nil {
 		return err
 	}
-	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupBudget, a.setupWatch, a.setupPlugin} {
+	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupBudget, a.setupWatch, a.setupAuth, a.setupPlugin} {
 		if err := setup(); err != nil {
 			return err
 		}
@@ -118,6 +120,7 @@ func Run(ctx context.Context, c Config) (err error) {
 		{Name: "plaintext audit", Run: a.auditor.Run},
 		{Name: "MeshConfig files", Run: a.meshFile.Run},
 		{Name: "reconciler", Run: a.reconciler.Run},
+		{Name: "auth service", Run: a.auth.Run},
 		{Name: "kernel check", Run: a.kernel.retry},
 		{Name: "health", Run: a.monitor.Run},
 	})...)

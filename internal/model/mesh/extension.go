@@ -18,6 +18,9 @@ func (r Rule) Basic() Rule {
 	for i, m := range r.Requests {
 		basic.Requests[i] = RequestMatch{Methods: m.Methods, Paths: m.Paths}
 	}
+	if r.Check != nil && len(r.Check.Headers) > 0 { // 0.3.0 would pass on a caller's identity headers
+		basic.Requests = nil
+	}
 	return basic
 }
 
@@ -63,7 +66,7 @@ func (r *Rules) Prunable() (pruned []Rule) {
 func (r *Rules) WithoutPruned(pruned []Rule) *Rules {
 	rest := &Rules{Grants: slices.Clone(r.Grants), Allow: slices.Clone(r.Allow), Deny: r.Deny}
 	for _, p := range pruned {
-		if len(p.Requests) == 0 {
+		if len(p.Requests) == 0 || reflect.DeepEqual(p.Requests, []RequestMatch{{}}) { // as for a rule with only jwt
 			grants := p.Grants()
 			rest.Grants = slices.DeleteFunc(rest.Grants, func(g Grant) bool { return slices.Contains(grants, g) })
 		}

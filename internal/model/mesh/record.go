@@ -56,7 +56,7 @@ func (r *Rules) encode() *meshv1.Rules {
 
 func encodeRules(rules []Rule) (out []*meshv1.Rule) {
 	for _, rule := range rules {
-		m := &meshv1.Rule{Name: rule.Name, Principals: rule.Principals, NotPrincipals: rule.NotPrincipals, Ports: rule.Ports}
+		m := &meshv1.Rule{Name: rule.Name, Principals: rule.Principals, NotPrincipals: rule.NotPrincipals, Ports: rule.Ports, Check: rule.Check.encode()}
 		for _, r := range rule.Requests {
 			m.Requests = append(m.Requests, r.encode())
 		}
@@ -133,6 +133,7 @@ func (d *decoder) rules(path string, m *meshv1.Rules) *Rules {
 func (d *decoder) ruleList(list string, rules []*meshv1.Rule) (out []Rule) {
 	for i, m := range rules {
 		path, rule := fmt.Sprintf("%s[%d]", list, i), Rule{Name: m.GetName(), Principals: m.GetPrincipals(), NotPrincipals: m.GetNotPrincipals(), Ports: m.GetPorts()}
+		rule.Check = d.check(path, m)
 		d.require(ruleName.MatchString(rule.Name), path+".name", fmt.Sprintf("%q is not the name of a rule", rule.Name))
 		d.require(len(rule.Principals) > 0, path+".principals", "must not be empty")
 		for _, g := range slices.Concat(rule.Grants(), Rule{Principals: rule.NotPrincipals}.Grants()) {

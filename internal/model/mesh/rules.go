@@ -30,6 +30,8 @@ type Rule struct {
 	Requests   []RequestMatch `json:"requests,omitempty"`
 
 	NotPrincipals []string `json:"notPrincipals,omitempty"` // the callers that the rule does not match
+
+	Check *Check `json:"check,omitempty"` // requires Requests
 }
 
 // RequestMatch matches the HTTP requests that have any of its methods and any of its paths. An empty list
@@ -93,7 +95,7 @@ func (r Rule) Size() int {
 			paths += len(h.Values) + len(h.NotValues)
 		}
 	}
-	return max(1, paths/pathsPerGrant+(len(r.Principals)+len(r.NotPrincipals))*max(1, len(r.Ports))/callersPerGrant)
+	return r.Check.size() + max(1, paths/pathsPerGrant+(len(r.Principals)+len(r.NotPrincipals))*max(1, len(r.Ports))/callersPerGrant)
 }
 
 // Size returns the size of the Allow and Deny rules, including the filter chains that their excluded callers add.
@@ -222,6 +224,8 @@ type Call struct {
 	// Method is empty for a connection that is not parsed as HTTP. Path has no query, and Upgrade is that header.
 	Method, Path, Upgrade string
 	Headers               Headers // nil stands for none
+
+	Passed []string // the names of the rules whose [Check] the request has passed
 }
 
 // Visibility is how much of a call the rules can rely on.
@@ -266,7 +270,7 @@ func (r Rule) Reduce(v Visibility, deny bool) (Rule, bool) {
 // Matches reports whether an Allow or a Deny rule matches a call, as Envoy decides it.
 func (r Rule) Matches(c Call, deny bool) bool {
 	r, possible := r.Reduce(c.Visibility(), deny)
-	if !possible || r.Excludes(c.Identity) || !anyCovers(r.Grants(), Grant{Principal: c.Identity, Port: c.Port}) {
+	if !possible || !r.checkMatches(c, deny) || r.Excludes(c.Identity) || !anyCovers(r.Grants(), Grant{Principal: c.Identity, Port: c.Port}) {
 		return false
 	}
 	return len(r.Requests) == 0 || slices.ContainsFunc(r.Requests, func(m RequestMatch) bool { return m.matches(c, deny) })

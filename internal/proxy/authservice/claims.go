@@ -81,6 +81,15 @@ func (c claims) splitScopes() {
 	}
 }
 
+func (c claims) hasAll(list []auth.RequiredClaim) bool {
+	for _, required := range list {
+		if !slices.ContainsFunc(c.texts(required.Path...), func(v string) bool { return slices.Contains(required.Values, v) }) {
+			return false
+		}
+	}
+	return true
+}
+
 // claimRules says what to do with verified claims.
 type claimRules struct {
 	auth.Claims
@@ -96,10 +105,8 @@ func (r claimRules) decide(c claims, expiry time.Time) answer {
 		}
 	}
 	c.splitScopes()
-	for _, required := range r.Required {
-		if !slices.ContainsFunc(c.texts(required.Path...), func(v string) bool { return slices.Contains(required.Values, v) }) {
-			return deny(http.StatusForbidden, "Access is denied.")
-		}
+	if !c.hasAll(r.Required) {
+		return deny(http.StatusForbidden, "Access is denied.")
 	}
 	if r.publish {
 		d.Claims = c.Struct

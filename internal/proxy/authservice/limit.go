@@ -12,6 +12,8 @@ const (
 	namespaceBudget = 48 << 20
 	totalBudget     = 192 << 20
 
+	namespaceReserve = 2 << 20 // on a node, whose pods limit the number of namespaces
+
 	checkOverhead = 24 << 10 // for goroutines and buffers
 	headerCopies  = 3
 )
@@ -23,16 +25,20 @@ var (
 
 // budget accounts for the checks in progress. The zero value is empty.
 type budget struct {
+	divisor int // lowers all limits; optional
+	reserve int // what a namespace may use even if others have used up the total
+
 	mu   sync.Mutex
 	used map[string]int // by policy and by namespace; the total has the empty key
 }
 
 // take admits a check whose request has the given size, if it fits.
 func (b *budget) take(o owner, size int) (release func(), admitted bool) {
-	cost := checkOverhead + headerCopies*size
+	cost := (checkOverhead + headerCopies*size) * max(1, b.divisor)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.used[o.policy]+cost > policyBudget || b.used[o.namespace]+cost > namespaceBudget || b.used[""]+cost > totalBudget {
+	exhausted := b.used[""]+cost > totalBudget && b.used[o.namespace]+cost > b.reserve
+	if b.used[o.policy]+cost > policyBudget || b.used[o.namespace]+cost > namespaceBudget || exhausted {
 		return nil, false
 	}
 	b.add(o, cost)

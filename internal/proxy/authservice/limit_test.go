@@ -75,3 +75,17 @@ func TestBudgetLeavesRoomForOthers(t *testing.T) {
 		t.Errorf("still in use: %v", b.used)
 	}
 }
+
+func TestReserveOutlastsTheTotal(t *testing.T) {
+	b := budget{divisor: 2, reserve: namespaceReserve}
+	for _, letter := range "abcdefghijklmnop" {
+		o := owner{string(letter), string(letter) + "/policy"}
+		_, admitted := b.take(o, 0)
+		if !admitted {
+			t.Fatalf("other namespaces have used the reserve of %s", o.namespace)
+		}
+		for admitted {
+			_, admitted = b.take(o, 0)
+		}
+	}
+}

@@ -3,6 +3,8 @@
 //
 // Envoy calls it over a Unix socket with a request's headers and the name of an [auth.Check]. The service
 // keeps nothing but caches, and no error or overload allows a request.
+//
+// In aether-agent, a [Mesh] checks the tokens and asks the authorization services of AccessPolicies.
 package authservice
 
 import (
@@ -91,20 +93,26 @@ func New(c Config) (*Service, error) {
 }
 
 // Run serves until ctx is done.
-func (s *Service) Run(ctx context.Context) (err error) {
-	socket, err := unixsocket.Listen(s.config.Socket)
+func (s *Service) Run(ctx context.Context) error {
+	defer s.client.Close()
+	return serve(ctx, s.config.Socket, func(server *grpc.Server) {
+		authv3.RegisterAuthorizationServer(server, s)
+		rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New()) // Envoy uses one cluster for all three
+		processv3.RegisterExternalProcessorServer(server, ratelimit.NewActive())
+	})
+}
+
+func serve(ctx context.Context, path string, register func(*grpc.Server)) (err error) {
+	socket, err := unixsocket.Listen(path)
 	if err != nil {
 		return fmt.Errorf("auth service: %w", err)
 	}
 	defer func() { err = errors.Join(err, socket.Release()) }()
-	defer s.client.Close()
 	server := grpc.NewServer(grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
-	authv3.RegisterAuthorizationServer(server, s)
-	rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New()) // Envoy uses one cluster for all three
-	processv3.RegisterExternalProcessorServer(server, ratelimit.NewActive())
+	register(server)
 	defer context.AfterFunc(ctx, server.Stop)()
 	if err := server.Serve(socket); err != nil && !errors.Is(err, grpc.ErrServerStopped) {
-		return fmt.Errorf("auth service: serve %s: %w", s.config.Socket, err)
+		return fmt.Errorf("auth service: serve %s: %w", path, err)
 	}
 	return nil
 }

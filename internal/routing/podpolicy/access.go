@@ -28,7 +28,7 @@ func (p *Policy) addAccess(spec configv1.AccessPolicySpec, trustDomain string) {
 func anyCaller(trustDomain string) string { return "spiffe://" + trustDomain + "/" }
 
 func ruleOf(name string, r configv1.AccessPolicyRule, trustDomain string) mesh.Rule {
-	rule, deny := mesh.Rule{Name: name}, r.Action == configv1.AccessDeny
+	rule, deny := mesh.Rule{Name: name}, r.Action == configv1.AccessDeny || r.Action == configv1.AccessExternal
 	rule.Principals = principalsOf(r.From, trustDomain)
 	rule.NotPrincipals = principalsOf(r.NotFrom, trustDomain)
 	if deny && len(r.From) == 0 {
@@ -46,7 +46,7 @@ func ruleOf(name string, r configv1.AccessPolicyRule, trustDomain string) mesh.R
 	for _, g := range r.GRPC {
 		rule.Requests = append(rule.Requests, grpcMatch(g, deny))
 	}
-	return rule
+	return withCheck(rule, r)
 }
 
 func principalsOf(sources []configv1.AccessSource, trustDomain string) (principals []string) {

@@ -42,6 +42,8 @@ func Compile(o object.Object, rejection, trustDomain string) Policy {
 		p.Selector, errs = selectorOf(o.Spec.PodSelector, spec.Child("podSelector"))
 		p.Audit = o.Spec.Mode == configv1.PolicyModeAudit
 		p.addAccess(o.Spec, trustDomain)
+		invalid := p.addSettings(o, trustDomain)
+		errs = append(errs, invalid...)
 	case *configv1.EgressPolicy:
 		p.Selector, errs = selectorOf(o.Spec.PodSelector, spec.Child("podSelector"))
 		p.Audit = o.Spec.Mode == configv1.PolicyModeAudit

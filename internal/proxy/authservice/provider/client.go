@@ -33,6 +33,7 @@ const (
 // Client is safe for concurrent use.
 type Client struct {
 	envoy, direct, tunnel *http.Transport
+	pod                   *pod // replaces the transports; see [Pods]
 
 	mu        sync.Mutex // makes the lookup and creation of a document one step
 	documents *lru.Cache
@@ -76,8 +77,15 @@ func (c *Client) Close() {
 // HTTP returns a client for an endpoint. It follows no redirects, and returns only complete responses of
 // limited size.
 func (c *Client) HTTP(e auth.Endpoint) *http.Client {
+	if c.pod != nil {
+		return withoutRedirects(c.pod.route(e))
+	}
+	return withoutRedirects(route{c, e.Cluster})
+}
+
+func withoutRedirects(transport http.RoundTripper) *http.Client {
 	return &http.Client{
-		Transport:     route{c, e.Cluster},
+		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
@@ -99,17 +107,22 @@ func (r route) RoundTrip(req *http.Request) (*http.Response, error) {
 	} else if proxy, err := r.tunnel.Proxy(req); proxy != nil || err != nil { // the transport returns the error
 		transport = r.tunnel
 	}
+	return complete(transport, req, wire.MaxCallResponse)
+}
+
+// complete sends a request, and reads a body of at most limit bytes.
+func complete(transport http.RoundTripper, req *http.Request, limit int) (*http.Response, error) {
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, wire.MaxCallResponse+1))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, int64(limit)+1))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("read the response: %w", err)
-	case len(body) > wire.MaxCallResponse:
-		return nil, fmt.Errorf("the response exceeds %d bytes", wire.MaxCallResponse)
+	case len(body) > limit:
+		return nil, fmt.Errorf("the response exceeds %d bytes", limit)
 	}
 	resp.Body = io.NopCloser(bytes.NewReader(body))
 	return resp, nil
@@ -121,6 +134,7 @@ func (c *Client) get(ctx context.Context, e auth.Endpoint) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	req.Close = c.pod != nil // the next request gets another transport
 	req.Header.Set("Accept", "application/json, */*")
 	resp, err := c.HTTP(e).Do(req)
 	if err != nil {

@@ -55,7 +55,7 @@ func (k *Keys) VerifySignature(ctx context.Context, token string) ([]byte, error
 		return nil, err
 	}
 	if k.local != nil {
-		return k.local.verify(signed)
+		return k.verify(k.local, signed)
 	}
 	remote, err := k.remote(ctx)
 	if err != nil {
@@ -65,13 +65,21 @@ func (k *Keys) VerifySignature(ctx context.Context, token string) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	if payload, err := known.verify(signed); err == nil {
+	if payload, err := k.verify(known, signed); err == nil {
 		return payload, nil
 	}
 	if newer, err := remote.get(ctx, known); err == nil && newer != known {
-		return newer.verify(signed)
+		return k.verify(newer, signed)
 	}
 	return nil, ErrSignature
+}
+
+func (k *Keys) verify(set *keySet, t signedToken) ([]byte, error) {
+	if pod := k.client.pod; pod != nil {
+		pod.verifying.Lock()
+		defer pod.verifying.Unlock()
+	}
+	return set.verify(t)
 }
 
 func (k *Keys) remote(ctx context.Context) (*document[keySet], error) {

@@ -93,7 +93,7 @@ func (c *compiler) discovery(path string, issuer configv1.JWTValue, spec configv
 	}
 	field, at := "discoveryURL", configv1.AuthEndpoint{URL: spec.DiscoveryURL, BackendRef: spec.BackendRef}
 	if at.URL == "" {
-		field, at.URL = "issuer", configv1.AuthURL(strings.TrimSuffix(string(issuer), "/")+"/.well-known/openid-configuration")
+		field, at.URL = "issuer", configv1.AuthURL(auth.DiscoveryURL(string(issuer)))
 	}
 	return auth.Discovery{Endpoint: c.endpoint(path, field, at), OtherHosts: c.env.ExternalNames()}
 }

@@ -2,7 +2,6 @@ package authpolicy
 
 import (
 	"fmt"
-	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/auth"
@@ -53,7 +52,7 @@ func (c *compiler) keys(path string, spec configv1.JWTKeys) (out auth.Keys) {
 
 func (c *compiler) claims(path string, spec configv1.JWTClaims) (out auth.Claims) {
 	for _, r := range spec.RequiredClaims {
-		out.Required = append(out.Required, auth.RequiredClaim{Path: claimPath(r.Claim), Values: texts(r.Values)})
+		out.Required = append(out.Required, auth.RequiredClaim{Path: auth.ClaimPath(string(r.Claim)), Values: texts(r.Values)})
 	}
 	seen := map[string]bool{}
 	for i, h := range spec.ClaimHeaders {
@@ -63,20 +62,7 @@ func (c *compiler) claims(path string, spec configv1.JWTClaims) (out auth.Claims
 			c.reject(path, "%s is listed more than once", name)
 		}
 		seen[name] = true
-		out.Headers = append(out.Headers, auth.ClaimHeader{Path: claimPath(h.Claim), Header: name, Join: h.ListFormat == configv1.JWTListCommaSeparated})
+		out.Headers = append(out.Headers, auth.ClaimHeader{Path: auth.ClaimPath(string(h.Claim)), Header: name, Join: h.ListFormat == configv1.JWTListCommaSeparated})
 	}
 	return out
-}
-
-// claimPath returns the keys that lead to a claim. A name that starts with a slash is a JSON Pointer.
-func claimPath(name configv1.JWTClaimName) []string {
-	pointer, nested := strings.CutPrefix(string(name), "/")
-	if !nested {
-		return []string{string(name)}
-	}
-	keys, unescape := strings.Split(pointer, "/"), strings.NewReplacer("~1", "/", "~0", "~")
-	for i := range keys {
-		keys[i] = unescape.Replace(keys[i])
-	}
-	return keys
 }
