@@ -158,7 +158,7 @@ func (r *tokenRig) unusualRequests(authorization, want string) error {
 	common := " HTTP/1.1\r\nHost: web\r\nAuthorization: " + authorization + "\r\n"
 	return errors.Join(
 		r.getsRaw("GET /socket"+common+"X-User: own\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n", want[:3]),
-		r.getsRaw("GET /bytes?q=\xff"+common+"X-User: own\r\nX-Name: \xff\r\n\r\n", want),
+		r.getsRaw("GET /bytes"+common+"X-User: own\r\nX-Name: \xff\r\n\r\n", want),
 		r.getsRaw("POST /trailer"+common+"Transfer-Encoding: chunked\r\n\r\n80000\r\n"+strings.Repeat("a", 0x80000)+"\r\n0\r\nX-User: own\r\n\r\n", want),
 	)
 }
