@@ -386,6 +386,9 @@ mesh:
   # Default of the label aether.io/default-access on namespaces. It decides about the calls to a meshed pod for which
   # no AccessPolicy lists the allowed calls: allow them, deny them, or audit, which allows, logs and counts them.
   defaultAccess: allow
+  # Whether the plaintextPorts of an AccessPolicy may open ports to callers without an identity. If false, those ports
+  # stay closed, the rest of the policy applies, and its condition Applied is false.
+  allowPlaintextPorts: true
   # Quota for the estimated memory that one namespace's Services and their routes use on each node. Services over
   # the quota stay outside the mesh, newest first. 0 disables the quota. null means 3/8 of
   # mesh.agent.envoy.resources.limits.memory, which is 384Mi by default, or 1536Mi without that limit.

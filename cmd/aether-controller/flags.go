@@ -74,6 +74,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.StringVar(&f.cluster.SharedProxySelector, "shared-proxy-selector", "app.kubernetes.io/component=shared-proxy", "cluster: labels of the shared proxy pods")
 	s.BoolVar(&f.cluster.Mesh, "mesh-enabled", false, "cluster: run the service mesh: watch pods, serve the node agents and sign SVIDs for meshed pods")
 	s.StringVar((*string)(&f.common.MeshAccess), "mesh-default-access", string(mesh.DefaultAllow), "cluster: default of the label aether.io/default-access; allow, audit or deny the calls to pods that no AccessPolicy isolates")
+	s.BoolVar(&f.common.NoPlaintextPorts, "mesh-forbid-plaintext-ports", false, "cluster: ignore the plaintextPorts of AccessPolicies, and report that in their status")
 	s.StringVar((*string)(&f.common.MeshHTTP), "mesh-http", string(mesh.HTTPDeclared), "cluster: default of the label aether.io/http; declared handles every Service port that declares HTTP as HTTP, and on-demand carries it as TCP until a route or telemetry needs HTTP")
 	s.StringSliceVar(&f.common.MeshExcludedRuntimeClasses, "mesh-excluded-runtime-classes", nil, "cluster: comma-separated names of the RuntimeClasses whose pods stay outside the mesh, such as those of gVisor and Kata Containers")
 	s.StringVar(&f.cluster.AgentSelector, "agent-selector", "app.kubernetes.io/component=agent", "cluster: labels of the mesh agent pods")

@@ -25,6 +25,8 @@ type Config struct {
 
 	MeshHTTP   mesh.HTTPMode      // mode of the namespaces that lack the label aether.io/http; empty means declared
 	MeshAccess mesh.DefaultAccess // default of the namespaces that lack the label aether.io/default-access; empty means allow
+	// NoPlaintextPorts ignores the plaintextPorts of AccessPolicies.
+	NoPlaintextPorts bool
 
 	MeshExcludedRuntimeClasses []string // names of the RuntimeClasses whose pods stay outside the mesh
 

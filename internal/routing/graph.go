@@ -74,6 +74,8 @@ type Config struct {
 	MeshHTTP mesh.HTTPMode
 	// MeshAccess is the default of the namespaces that lack [mesh.DefaultAccessLabel]. Empty means [mesh.DefaultAllow].
 	MeshAccess mesh.DefaultAccess
+	// NoPlaintextPorts ignores the plaintextPorts of AccessPolicies.
+	NoPlaintextPorts bool
 	// MeshExcludedRuntimeClasses names the RuntimeClasses whose pods stay outside the mesh.
 	MeshExcludedRuntimeClasses []string
 	// TrustDomain is the SPIFFE trust domain of pod identities. Mesh requires it.
@@ -192,6 +194,7 @@ func New(c Config) (*Graph, error) {
 			MeshMemory:         c.MeshMemory,
 			MeshHTTP:           c.MeshHTTP,
 			MeshAccess:         c.MeshAccess,
+			NoPlaintextPorts:   c.NoPlaintextPorts,
 
 			MeshExcludedRuntimeClasses: c.MeshExcludedRuntimeClasses,
 			TrustDomain:                c.TrustDomain,

@@ -21,6 +21,7 @@ short-kernel-test: short-kernel-test-6.1 ## e2e stage: run a part of kernel-test
 
 short-kernel-test-%: kernel-programs
 	$(call in-guest,./internal/mesh/capture,TestSharedSetsServeAllPods TestEgressRules TestStrictRefusesPlaintext \
+	  TestPlaintextPorts TestRefusalsAreCounted \
 	  TestOnlyTheNodesOwnConnectionsAreProbes TestTheReturnPathIsAddedRepairedAndRemoved TestEarlyDemuxIsOffOnlyWhileAnOldKernelNeedsIt \
 	  TestEnvoyMayChooseThePortOfAPlaintextConnection TestDeletionWaitsForPlaintextConnectionsWithAChangedPort)
 	$(call in-guest,./test/component/mesh,TestOnlyStreamsToALostPeerAreClosed)
@@ -32,6 +33,7 @@ kernel-test-%:
 	$(call in-guest,./internal/mesh/capture,Test.* TestSharedSetsServeAllPods)
 	$(call in-guest,./test/component/mesh,TestOnlyStreamsToALostPeerAreClosed TestAPodWithReversePathFilteringAndASmallMTU)
 	$(call in-guest,./test/component/agent,TestNoisyPodLosesOnlyItsOwnConnections/idle_connections TestKernelMemoryOfADownload)
+	$(call in-guest,./test/component/agent,TestPlaintextPorts)
 	$(call in-guest,./test/component/agent,$(FLOOD)/HTTP1_downloads)
 	$(call in-guest,./test/component/agent,$(FLOOD)/HTTP1_uploads)
 	$(call in-guest,./test/e2e/overload,TestKernelMemoryOfADownload $(FLOOD))

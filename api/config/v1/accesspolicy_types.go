@@ -50,6 +50,7 @@ type AccessPolicyList struct {
 // +kubebuilder:validation:XValidation:rule="has(self.jwt) == (has(self.rules) && self.rules.exists(r, has(r.jwt) || has(r.notJWT)))",message="spec.jwt and a rule with jwt or notJWT require each other; providers alone require no token"
 // +kubebuilder:validation:XValidation:rule="has(self.external) == (has(self.rules) && self.rules.exists(r, r.action == 'External'))",message="spec.external and a rule with action External require each other"
 // +kubebuilder:validation:XValidation:rule="!has(self.jwt) || !has(self.rules) || self.rules.all(r, (!has(r.jwt) || !has(r.jwt.issuers) || r.jwt.issuers.all(i, self.jwt.providers.exists(p, p.issuer == i))) && (!has(r.notJWT) || !has(r.notJWT.issuers) || r.notJWT.issuers.all(i, self.jwt.providers.exists(p, p.issuer == i))))",message="the issuers of a rule must be listed in spec.jwt.providers"
+// +kubebuilder:validation:XValidation:rule="!has(self.plaintextPorts) || !has(self.rules) || self.rules.all(r, !has(r.ports) || !has(r.http) && !has(r.grpc) || !self.plaintextPorts.exists(p, p.port in r.ports))",message="a port of plaintextPorts cannot have a rule with http or grpc, because the mesh does not read plaintext requests; serve those callers on a separate port, or remove http and grpc"
 type AccessPolicySpec struct {
 	// Pods of the policy's namespace to protect. An empty selector, {}, selects all of them.
 	// +required
@@ -69,7 +70,8 @@ type AccessPolicySpec struct {
 	Rules []AccessPolicyRule `json:"rules,omitempty"`
 
 	// Ports that also accept callers without an identity, such as the API server or a Prometheus outside the mesh.
-	// No rule applies to those callers.
+	// No rule applies to those callers. A policy with plaintextPorts and no Allow rule denies no further caller in
+	// the mesh.
 	// +optional
 	// +listType=map
 	// +listMapKey=port

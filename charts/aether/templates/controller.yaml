@@ -85,6 +85,9 @@ spec:
             {{- with .Values.mesh.defaultAccess }}
             - --mesh-default-access={{ . }}
             {{- end }}
+            {{- if eq (toString .Values.mesh.allowPlaintextPorts) "false" }}
+            - --mesh-forbid-plaintext-ports=true
+            {{- end }}
             {{- with .Values.mesh.http }}
             - --mesh-http={{ . }}
             {{- end }}

@@ -428,13 +428,15 @@ spec:
               plaintextPorts:
                 description: |-
                   Ports that also accept callers without an identity, such as the API server or a Prometheus outside the mesh.
-                  No rule applies to those callers.
+                  No rule applies to those callers. A policy with plaintextPorts and no Allow rule denies no further caller in
+                  the mesh.
                 items:
                   description: PlaintextPort opens a port to callers without an identity.
                   properties:
                     cidrs:
-                      description: Address ranges of the callers, such as 10.0.0.0/16.
-                        If absent, all addresses are allowed.
+                      description: |-
+                        Address ranges of the callers, such as 10.0.0.0/16. If absent, the port is open to all callers, including
+                        those in the mesh.
                       items:
                         description: CIDR is a range of IPv4 or IPv6 addresses.
                         format: cidr
@@ -450,6 +452,10 @@ spec:
                       maximum: 65535
                       minimum: 1
                       type: integer
+                      x-kubernetes-validations:
+                      - message: port 18008 belongs to the mesh; list the ports of
+                          the application
+                        rule: self != 18008
                   required:
                   - port
                   type: object
@@ -959,6 +965,12 @@ spec:
                 || !has(r.jwt.issuers) || r.jwt.issuers.all(i, self.jwt.providers.exists(p,
                 p.issuer == i))) && (!has(r.notJWT) || !has(r.notJWT.issuers) || r.notJWT.issuers.all(i,
                 self.jwt.providers.exists(p, p.issuer == i))))'
+            - message: a port of plaintextPorts cannot have a rule with http or grpc,
+                because the mesh does not read plaintext requests; serve those callers
+                on a separate port, or remove http and grpc
+              rule: '!has(self.plaintextPorts) || !has(self.rules) || self.rules.all(r,
+                !has(r.ports) || !has(r.http) && !has(r.grpc) || !self.plaintextPorts.exists(p,
+                p.port in r.ports))'
           status:
             description: AccessPolicyStatus is the observed state of an AccessPolicy
               or an EgressPolicy.

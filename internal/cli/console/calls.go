@@ -172,6 +172,9 @@ func (s callSet) account(name string) party {
 
 func (s callSet) call(f inspect.Flow) *call {
 	c := &call{From: s.account(f.Client), To: s.account(f.Peer), Port: f.Port}
+	if f.Address != "" {
+		c.From = party{unknownParty, f.Address}
+	}
 	if f.Client == "" && f.Gateway != "" {
 		c.From = party{gatewayParty, f.Gateway}
 	}

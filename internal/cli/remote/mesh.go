@@ -26,7 +26,8 @@ type Settings struct {
 
 	ExcludedRuntimeClasses []string // the RuntimeClasses whose pods stay outside the mesh
 
-	SharedOnly bool // dedicatedGateways.enabled is false
+	SharedOnly       bool // dedicatedGateways.enabled is false
+	NoPlaintextPorts bool // mesh.allowPlaintextPorts is false
 	// The per-namespace quotas, as flag values. Empty means the default.
 	SharedMemory, SharedListeners, SharedCertificates, MeshMemory string
 }
@@ -58,6 +59,7 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 		s.ExcludedRuntimeClasses = strings.Split(classes, ",")
 	}
 	s.SharedOnly = FlagValue(controller, "--dedicated-gateways") == "false"
+	s.NoPlaintextPorts = FlagValue(controller, "--mesh-forbid-plaintext-ports") == "true"
 	s.SharedMemory = FlagValue(controller, "--shared-proxy-memory")
 	s.SharedListeners = FlagValue(controller, "--shared-proxy-listeners")
 	s.SharedCertificates = FlagValue(controller, "--shared-proxy-certificates")

@@ -203,5 +203,6 @@ func (t tables) denialRows() []DenialRow {
 
 func compareFlows(a, b inspect.Flow) int {
 	return cmp.Or(cmp.Compare(a.Route, b.Route), cmp.Compare(a.RouteKind, b.RouteKind), cmp.Compare(a.Gateway, b.Gateway),
-		cmp.Compare(a.Client, b.Client), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Peer, b.Peer))
+		cmp.Compare(a.Client, b.Client), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Peer, b.Peer),
+		cmp.Compare(a.Address, b.Address))
 }

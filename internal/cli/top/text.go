@@ -63,6 +63,9 @@ func (r DenialRow) cells() []string {
 	if r.Host == "" {
 		cells[1], policy = fmt.Sprintf("%s:%d", r.Peer, r.Port), "AccessPolicy"
 	}
+	if r.Address != "" {
+		cells[0] = r.Address + " (plaintext)"
+	}
 	return append(cells, r.protocol(), policy, r.mode(), rate(r.PerSecond))
 }
 

@@ -99,7 +99,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err := a.setupHandover(ctx); err != nil {
 		return err
 	}
-	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupBudget, a.setupWatch, a.setupAuth, a.setupPlugin} {
+	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupRefusals, a.setupBudget, a.setupWatch, a.setupAuth, a.setupPlugin} {
 		if err := setup(); err != nil {
 			return err
 		}
@@ -210,5 +210,6 @@ func (a *agent) pages() map[string]inspect.Page {
 			}
 			return out, nil
 		},
+		inspect.TrafficPath: func(r *http.Request) (any, error) { return a.readTraffic(r.Context()) },
 	}
 }

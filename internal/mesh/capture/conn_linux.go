@@ -22,6 +22,8 @@ const (
 	// timeout bounds an operation. The library waits for one reply per message, but the kernel sends a
 	// single reply when it rejects a whole transaction.
 	timeout = 10 * time.Second
+	// bufferBytes lets the socket hold a transaction with mesh.MaxPlaintext rules, and its replies.
+	bufferBytes = 1 << 20
 )
 
 // conn is a lasting connection. Closing a netfilter socket after a deletion waits for the kernel to
@@ -42,7 +44,9 @@ func dial(namespace netns.Namespace) (*conn, error) {
 	err := namespace.Do(func() (err error) {
 		c.nft, err = nftables.New(nftables.AsLasting(), nftables.WithSockOptions(func(socket *netlink.Conn) error {
 			c.socket = socket
-			return nil
+			readErr := socket.SetReadBuffer(bufferBytes)
+			writeErr := socket.SetWriteBuffer(bufferBytes)
+			return errors.Join(readErr, writeErr)
 		}))
 		return err
 	})
@@ -182,6 +186,7 @@ func (c *conn) readChains(s *state) error {
 		written[have.Name] = rules
 		for _, r := range rules {
 			s.note(commentOf(r))
+			s.notePlaintext(commentOf(r))
 		}
 	}
 	wanted := chains(s.content)
@@ -220,7 +225,7 @@ func (c *conn) write(have state, want content) error {
 		if err := c.recreate(have.exists, want); err != nil {
 			return err
 		}
-		have = state{content: content{mode: want.mode}, hasRules: true}
+		have = state{content: content{mode: want.mode, plaintext: want.plaintext}, hasRules: true}
 	}
 	for _, id := range have.missing {
 		if err := c.nft.AddSet(id.set(), nil); err != nil {
@@ -237,7 +242,10 @@ func (c *conn) write(have state, want content) error {
 			return err
 		}
 	}
-	if !have.hasRules || have.mode != want.mode {
+	if !have.hasRules || have.mode != want.mode || !slices.Equal(have.plaintext, want.plaintext) {
+		if err := c.addCounters(want.mode); err != nil {
+			return err
+		}
 		c.nft.FlushTable(table()) // deletes only the rules
 		c.addRules(chains(want)...)
 	}
@@ -265,6 +273,9 @@ func (c *conn) recreate(exists bool, want content) error {
 		if err := c.nft.AddSet(id.set(), nil); err != nil {
 			return err
 		}
+	}
+	if err := c.addCounters(want.mode); err != nil {
+		return err
 	}
 	for _, ch := range chains(want) {
 		c.nft.AddChain(ch.Chain)

@@ -91,7 +91,7 @@ func chains(want content) []chain {
 	outbound := append(slotRules(m.slot, meta(expr.MetaKeyOIF, native32(loopbackIndex))), outboundRules(want)...)
 	return []chain{
 		{baseChain("outbound", nftables.ChainTypeNAT, nftables.ChainHookOutput, nftables.ChainPriorityNATDest), outbound},
-		{baseChain("inbound", nftables.ChainTypeFilter, nftables.ChainHookInput, nftables.ChainPriorityFilter), inboundRules(m)},
+		{baseChain("inbound", nftables.ChainTypeFilter, nftables.ChainHookInput, nftables.ChainPriorityFilter), inboundRules(m, want.plaintext)},
 		{baseChain("peers", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, nftables.ChainPriorityNATDest), slotRules(m.slot, nil)},
 	}
 }
@@ -144,7 +144,7 @@ func captureRules(want content, ipv6 bool) []rule {
 
 const strictComment = "strict mode"
 
-func inboundRules(m mode) []rule {
+func inboundRules(m mode, plaintext mesh.Plaintext) []rule {
 	ipv4, ipv6 := family(unix.NFPROTO_IPV4), family(unix.NFPROTO_IPV6)
 	// Every packet passes this chain, but only the first of a connection can be refused.
 	rules := append(earlyCloseRules(m.egress), newRule("open connections", notSYN(), accept()))
@@ -161,12 +161,12 @@ func inboundRules(m mode) []rule {
 	}
 	rules = append(rules, admitSlots()...)
 	probePort := slices.Concat(tcp(), in(setProbePorts, destinationPort(firstWord)))
-	return append(rules,
+	rules = append(rules,
 		newRule("from the pod itself", meta(expr.MetaKeyIIF, native32(loopbackIndex)), accept()),
 		newRule("mutual TLS", ipv4, tcp(), is(destinationPort(firstWord), big16(mesh.InboundPort)), accept()),
 		newRule("mutual TLS over IPv6", ipv6, tcp(), in(setMTLSPorts6, destinationPort(firstWord)), accept()),
 		newRule("IPv4 probes", ipv4, probePort, notRelayed(ttl4), in(setProbeSources4, ipv4Source()), accept()),
 		newRule("IPv6 probes", ipv6, probePort, notRelayed(ttl6), in(setProbeSources6, ipv6Source()), accept()),
-		newRule(strictComment, syn(), reset()),
 	)
+	return slices.Concat(rules, plaintextRules(plaintext), countRules(), []rule{newRule(strictComment, syn(), reset())})
 }

@@ -24,6 +24,8 @@ type Rules struct {
 	// Strict resets new inbound TCP connections, except those to Envoy on mesh.InboundPort, those from
 	// the pod itself, and those from ProbeSources to ProbePorts that a Guard does not report as relayed.
 	Strict bool
+	// Plaintext lists further connections that strict mode accepts.
+	Plaintext mesh.Plaintext
 	// IPv6 means that Envoy also listens on IPv6. Otherwise mesh.InboundPort could belong to the
 	// application on that family.
 	IPv6 bool
@@ -133,7 +135,8 @@ const (
 type content struct {
 	sets [setCount][]key
 	mode
-	lookup *Shared // nil unless the mode is shared and the content is to be written
+	plaintext mesh.Plaintext // empty unless the mode is strict
+	lookup    *Shared        // nil unless the mode is shared and the content is to be written
 }
 
 // mode determines the rules of the chains.
@@ -158,6 +161,9 @@ func (r Rules) content() content {
 	if c.sets[setMTLSPorts6] = nil; r.IPv6 {
 		c.sets[setMTLSPorts6] = keys([]uint16{mesh.InboundPort}, portKey)
 	}
+	if r.Strict {
+		c.plaintext = r.Plaintext
+	}
 	c.sets[setProbePorts] = keys(r.ProbePorts, portKey)
 	c.sets[setProbeSources4], c.sets[setProbeSources6] = keys(r.ProbeSources, ipv4Key), keys(r.ProbeSources, ipv6Key)
 	return c
@@ -168,6 +174,7 @@ func (c content) rules() Rules {
 		Destinations: Destinations{sets: c.sets, observed4: c.sets[setHTTP4], observed6: c.sets[setHTTP6]},
 		IPv6:         len(c.sets[setMTLSPorts6]) > 0,
 		Strict:       c.strict,
+		Plaintext:    c.plaintext,
 		Slot:         c.slot,
 		Egress:       c.egress,
 		ProbeSources: append(values(c.sets[setProbeSources4], key.ipv4), values(c.sets[setProbeSources6], key.ipv6)...),
@@ -176,5 +183,5 @@ func (c content) rules() Rules {
 }
 
 func (c content) equal(other content) bool {
-	return c.mode == other.mode && slices.EqualFunc(c.sets[:], other.sets[:], slices.Equal)
+	return c.mode == other.mode && slices.Equal(c.plaintext, other.plaintext) && slices.EqualFunc(c.sets[:], other.sets[:], slices.Equal)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"aether.io/aether/internal/mesh/netns"
+	"aether.io/aether/internal/model/mesh"
 )
 
 // ErrNoTable means that the namespace has no table.
@@ -27,6 +28,7 @@ type Table struct {
 	// confirmed means that applied was read back, and that the connection has not read since.
 	confirmed              bool
 	warning, sysctlWarning error
+	revoked                mesh.Plaintext // see TakeRevoked
 }
 
 // state is the result of reading a table from the kernel.
@@ -62,6 +64,7 @@ func (t *Table) Apply(r Rules) error {
 	}
 	if t.applied != nil {
 		have := state{content: *t.applied, exists: true, intact: true, hasRules: true}
+		t.noteRevoked(have.content, want)
 		if t.use("update", func(c *conn) error { return c.write(have, want) }) == nil {
 			t.applied = &want
 			return nil
@@ -96,6 +99,7 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 			return err
 		}
 		differed = !have.matches(want)
+		t.noteRevoked(have.content, want)
 		// Rules are compared by their comments. Another version may have written different
 		// expressions under the same comments, so adoption replaces the rules.
 		have.hasRules = have.hasRules && t.applied != nil

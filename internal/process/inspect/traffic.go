@@ -17,6 +17,7 @@ type Traffic struct {
 type Flow struct {
 	Gateway string `json:"gateway,omitempty"` // the caller, unless Client is set
 	Client  string `json:"client,omitempty"`  // the ServiceAccount of the calling pod
+	Address string `json:"address,omitempty"` // replaces both for a denied caller without an identity
 
 	RouteKind string `json:"routeKind,omitempty"`
 	Route     string `json:"route,omitempty"` // empty if no route matched

@@ -96,6 +96,10 @@ type Access struct {
 	// TooManyGrants and TooManyRules mean that the policies exceed mesh.MaxGrants or mesh.MaxRuleSize. The sum
 	// then allows less, starting with the last policy.
 	TooManyGrants, TooManyRules bool
+
+	Plaintext, PlaintextAudit mesh.Plaintext // as in [mesh.Policies]
+	// Enforced and Audited are the policies behind Rules and Audit, after [ResolvePlaintext]. A default has no name.
+	Enforced, Audited []Policy
 }
 
 // SumAccess combines the policies of a pod, which must be sorted by name. An empty default allows.
@@ -106,7 +110,9 @@ func SumAccess(policies []Policy, byDefault mesh.DefaultAccess, trustDomain stri
 		}
 	}
 	enforced, _ := byMode(policies)
-	a.Rules, a.Audit = a.sum(enforced, trustDomain), a.sum(UnderAudit(policies), trustDomain)
+	a.Enforced, a.Audited = ResolvePlaintext(enforced), ResolvePlaintext(UnderAudit(policies))
+	a.Plaintext, a.PlaintextAudit = sumPlaintext(a.Enforced), sumPlaintext(a.Audited)
+	a.Rules, a.Audit = a.sum(a.Enforced, trustDomain), a.sum(a.Audited, trustDomain)
 	return a
 }
 
@@ -116,7 +122,8 @@ func UnderAudit(policies []Policy) []Policy {
 	_, all := byMode(policies)
 	if slices.ContainsFunc(all, func(p Policy) bool { return p.Audit && p.Isolates }) {
 		for i := range all {
-			if !all[i].Audit {
+			if !all[i].Audit && all[i].Isolates {
+				all[i].Plaintext = nil
 				all[i].Allow, all[i].Isolates = nil, false
 			}
 		}

@@ -27,10 +27,13 @@ type Policy struct {
 	Problem  string // why the policy is invalid, or empty
 
 	// Isolates means that the selected pods accept only what a policy allows. An AccessPolicy with only Deny
-	// rules leaves the other calls as they are.
+	// rules or plaintextPorts leaves the other calls as they are.
 	Isolates    bool
 	Allow, Deny []mesh.Rule
 	Outside     []mesh.Outside
+
+	Plaintext          []PlaintextPort
+	PlaintextForbidden bool // the policy has plaintextPorts, which the installation ignores
 }
 
 // Compile converts a policy whose callers belong to a trust domain. rejection is why the policy is a stand-in, or empty.
@@ -44,6 +47,7 @@ func Compile(o object.Object, rejection, trustDomain string) Policy {
 		p.addAccess(o.Spec, trustDomain)
 		invalid := p.addSettings(o, trustDomain)
 		errs = append(errs, invalid...)
+		more = p.addPlaintext(o.Spec.PlaintextPorts, spec.Child("plaintextPorts"), trustDomain)
 	case *configv1.EgressPolicy:
 		p.Selector, errs = selectorOf(o.Spec.PodSelector, spec.Child("podSelector"))
 		p.Audit = o.Spec.Mode == configv1.PolicyModeAudit

@@ -28,6 +28,7 @@ type SelectedPod struct {
 	Record        resource.Name // the pod's Workload record; zero unless the pod is enrolled
 
 	NeedsExtensions bool // an agent of 0.3.0 cannot apply the policies
+	Plaintext       PlaintextPort
 }
 
 // PodPolicy holds the inputs for the status of an AccessPolicy or an EgressPolicy.
@@ -39,6 +40,8 @@ type PodPolicy struct {
 	MeshEnabled bool
 	Exclusion   mesh.Exclusion         // why the policy's namespace is not in the mesh
 	Pods        map[string]SelectedPod // by name
+
+	PlaintextForbidden bool // the policy has plaintextPorts, which the installation ignores
 }
 
 // Status returns the policy's status. Applied is Unknown if it depends on agents.
@@ -64,6 +67,10 @@ func (p PodPolicy) Status() *configv1.AccessPolicyStatus {
 			"the policy "+p.invalidEffect()+" until it is fixed, and still isolates the pods that match the valid terms of its selector: "+p.Problem)
 	}
 	protected := p.protected(pods)
+	protected.Message += p.bypassNote()
+	if closed, is := p.closedPlaintext(); is {
+		applied = closed
+	}
 	if !p.MeshEnabled || p.Exclusion != "" {
 		applied = condition.False(configv1.AccessPolicyApplied, protected.Reason, protected.Message)
 	}

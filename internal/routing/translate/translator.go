@@ -80,6 +80,8 @@ type Config struct {
 	MeshMemory    int64              // the quota of each namespace on each node, in bytes; 0 means none
 	MeshHTTP      mesh.HTTPMode      // the mode of namespaces without the label
 	MeshAccess    mesh.DefaultAccess // the default of namespaces without the label
+	// NoPlaintextPorts ignores the plaintextPorts of AccessPolicies.
+	NoPlaintextPorts bool
 
 	MeshExcludedRuntimeClasses []string
 
@@ -238,7 +240,7 @@ func (tr *translator) addCollections() {
 	tr.layers = rtds.New(s, rtds.Config{
 		ReleaseNamespace: tr.config.ReleaseNamespace, System: tr.config.System, Collector: tr.config.Collector,
 	}, tr.entries, tr.putOne)
-	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, HTTP: tr.config.MeshHTTP, DefaultAccess: tr.config.MeshAccess, Put: tr.putOne})
+	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, HTTP: tr.config.MeshHTTP, DefaultAccess: tr.config.MeshAccess, NoPlaintextPorts: tr.config.NoPlaintextPorts, Put: tr.putOne})
 
 	tr.ports.PinKeys(tr.envoyListener)
 	tr.forwards.PinKeys(tr.tcpProxy)

@@ -32,6 +32,9 @@ func (r *Records) indexPolicy(c *incremental.Node, k object.Key) podpolicy.Polic
 		return podpolicy.Policy{}
 	}
 	p := podpolicy.Compile(o, entry.Rejection, r.config.TrustDomain)
+	if r.config.NoPlaintextPorts {
+		p = p.WithoutPlaintext()
+	}
 	r.policies.Put(c, k.Namespace, k, p)
 	return p
 }
@@ -52,10 +55,11 @@ func (r *Records) restrict(c *incremental.Node, pod *corev1.Pod, node scope.Scop
 	}
 	inbound := report.SelectedPod{Unprotected: w.GetExclusion()}
 	outbound := inbound
+	var access podpolicy.Access
 	if w.GetExclusion() == "" {
-		access := podpolicy.SumAccess(selecting[object.AccessPolicy], cmp.Or(namespace.DefaultAccess, r.config.DefaultAccess), r.config.TrustDomain)
+		access = podpolicy.SumAccess(selecting[object.AccessPolicy], cmp.Or(namespace.DefaultAccess, r.config.DefaultAccess), r.config.TrustDomain)
 		egress := podpolicy.SumEgress(selecting[object.EgressPolicy])
-		mesh.Policies{Rules: access.Rules, Audit: access.Audit, Egress: egress.Rules, EgressAudit: egress.Audit}.Encode(w)
+		mesh.Policies{Rules: access.Rules, Audit: access.Audit, Plaintext: access.Plaintext, PlaintextAudit: access.PlaintextAudit, Egress: egress.Rules, EgressAudit: egress.Audit}.Encode(w)
 		w.DefaultDeny = access.ByDefault == mesh.DefaultDeny
 		w.PoliciesUnavailable, w.EgressUnavailable = r.unavailable.Get(c, object.AccessPolicy), r.unavailable.Get(c, object.EgressPolicy)
 
@@ -69,6 +73,9 @@ func (r *Records) restrict(c *incremental.Node, pod *corev1.Pod, node scope.Scop
 	}
 	for kind, state := range map[object.Kind]report.SelectedPod{object.AccessPolicy: inbound, object.EgressPolicy: outbound} {
 		for _, p := range selecting[kind] {
+			if kind == object.AccessPolicy {
+				state.Plaintext = plaintextState(access.PlaintextOf(p.Name))
+			}
 			r.selected.Put(c, object.Key{Kind: kind, Namespace: pod.Namespace, Name: p.Name}, pod.Name, state)
 		}
 	}
@@ -83,6 +90,19 @@ func auditLabels(pod *corev1.Pod, w *meshv1.Workload) (labels []string) {
 		labels = append(labels, key+"="+pod.Labels[key])
 	}
 	return labels
+}
+
+// plaintextState describes the first closed entry of a policy, or else one that bypasses a Deny rule.
+func plaintextState(entries []podpolicy.PlaintextPort) (state report.PlaintextPort) {
+	for _, e := range entries {
+		if e.Closed != "" {
+			return report.PlaintextPort{Port: e.Port(), Closed: e.Closed}
+		}
+		if e.Bypassed != "" {
+			state = report.PlaintextPort{Port: e.Port(), Bypassed: e.Bypassed}
+		}
+	}
+	return state
 }
 
 // memberState describes a pod that belongs in the mesh. One that is neither enrolled nor has an address is
@@ -108,6 +128,7 @@ func (r *Records) PolicyStatus(c *incremental.Node, k object.Key) (report.Status
 	}
 	p := r.policy.Get(c, k)
 	in := report.PodPolicy{Kind: k.Kind, Generation: entry.Generation, Problem: p.Problem, DeniesAll: p.Problem != "" && len(p.Deny) > 0, MeshEnabled: namespaces.enabled}
+	in.PlaintextForbidden = p.PlaintextForbidden
 	if namespaces.enabled {
 		in.Exclusion, in.Pods = namespaces.state.Get(c, k.Namespace).Exclusion, r.selected.All(c, k)
 	}

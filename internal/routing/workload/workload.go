@@ -26,7 +26,7 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// Config holds the inputs of the records. All fields but HTTP and DefaultAccess are required.
+// Config holds the inputs of the records. All fields but HTTP, DefaultAccess and NoPlaintextPorts are required.
 type Config struct {
 	Namespaces    *Namespaces
 	Layers        *rtds.Layers // supplies the MeshConfig in effect, and the collector
@@ -34,6 +34,8 @@ type Config struct {
 	HTTP          mesh.HTTPMode                                            // the mode of namespaces without the label; empty means declared
 	DefaultAccess mesh.DefaultAccess                                       // the same for that label; empty means allow
 	Put           func(*incremental.Node, scope.Scope, *resource.Resource) // publishes a resource
+
+	NoPlaintextPorts bool // ignore the plaintextPorts of AccessPolicies
 }
 
 type none = struct{}

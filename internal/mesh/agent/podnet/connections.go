@@ -2,8 +2,10 @@ package podnet
 
 import (
 	"errors"
+	"net/netip"
 	"slices"
 
+	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/sockdiag"
 	"aether.io/aether/internal/process/logkey"
@@ -18,5 +20,23 @@ func (w *Worker) CloseConnections() {
 	}
 	if err != nil && !errors.Is(err, netns.ErrGone) {
 		w.c.Log.Warn("cannot close the connections of a deleted pod; its peers notice within about a minute", logkey.Error, err)
+	}
+}
+
+// closeRevoked aborts the connections that a removed plaintext grant has admitted, unless the rules still allow them.
+func (w *Worker) closeRevoked(rules capture.Rules) {
+	revoked := w.table.TakeRevoked()
+	if len(revoked) == 0 || !rules.Strict {
+		return
+	}
+	sockets, err := sockdiag.Inbound(w.c.Sandbox.NetNS, func(source netip.Addr, port uint16) bool {
+		isProbe := slices.Contains(rules.ProbePorts, port) && slices.Contains(rules.ProbeSources, source)
+		return revoked.Allows(source, port) && !rules.Plaintext.Allows(source, port) && !isProbe
+	})
+	if err == nil {
+		_, err = sockdiag.Close(w.c.Sandbox.NetNS, sockets)
+	}
+	if err != nil && !errors.Is(err, netns.ErrGone) {
+		w.c.Log.Warn("cannot close the connections to a port that no longer accepts plaintext; restart the pod to end them", logkey.Error, err)
 	}
 }

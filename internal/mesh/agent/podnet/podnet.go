@@ -55,6 +55,7 @@ type Spec struct {
 
 	Rules      *lifecycle.Rules // nil leaves the table as it is
 	ProbePorts []uint16
+	Plaintext  mesh.Plaintext
 	// Generation identifies Destinations, which is not compared.
 	Generation   uint64
 	Destinations *capture.Destinations
@@ -75,6 +76,7 @@ type EgressSpec struct {
 type Status struct {
 	Gone                        bool             // the network namespace was deleted
 	Rules                       *lifecycle.Rules // nil before the first write and after a failed one
+	Plaintext                   mesh.Plaintext   // that of the Spec whose Rules were last written
 	Generation                  uint64           // the generation of the Spec whose Rules were last written
 	Term                        uint64           // the Term in which Rules were written; 0 if they were not
 	Listening                   bool             // set only during Spec.AwaitListeners
@@ -93,18 +95,20 @@ type Worker struct {
 	spec     Spec
 	status   Status
 	released bool
+	refusals capture.Refusals // the last reading; its Callers is nil unless this agent keeps the pod strict
 
-	io       sync.Mutex // guards the fields below; taken before mu
-	term     uint64     // the admitted Term of the current or last step, or 0
-	table    *capture.Table
-	written  *capture.Rules // the table's content; nil if it is absent or unknown
-	stored   bool           // the file has the content of c.Sandbox
-	sources  []netip.Addr   // the addresses that probes may come from
-	claim    *capture.Claim
-	resyncAt time.Time
-	stack    stackCheck
-	polls    backoff.Backoff
-	tableErr run.LastError
+	io         sync.Mutex // guards the fields below; taken before mu
+	term       uint64     // the admitted Term of the current or last step, or 0
+	table      *capture.Table
+	written    *capture.Rules // the table's content; nil if it is absent or unknown
+	stored     bool           // the file has the content of c.Sandbox
+	sources    []netip.Addr   // the addresses that probes may come from
+	claim      *capture.Claim
+	resyncAt   time.Time
+	stack      stackCheck
+	polls      backoff.Backoff
+	tableErr   run.LastError
+	refusalLog refusalLog
 }
 
 // New returns a Worker. Call Run to start it.
@@ -215,6 +219,9 @@ func (w *Worker) step(spec Spec, old Status) (again time.Time) {
 	full := !now.Before(w.resyncAt)
 	err := w.sync(spec, &status, full)
 	w.checkStack(&status, now, full)
+	if err == nil {
+		w.maintainRefusals(full)
+	}
 	status.Gone, status.Error = errors.Is(err, netns.ErrGone), ""
 	if err == nil && full {
 		w.resyncAt = run.NextTick(resyncStep).Add(backoff.Jitter(resync, 0.1).Round(resyncStep) - resyncStep)
@@ -259,6 +266,7 @@ func (w *Worker) sync(spec Spec, status *Status, full bool) error {
 			return err
 		}
 		status.Rules, status.Generation, status.Term = spec.Rules, spec.Generation, w.term
+		status.Plaintext = spec.Plaintext
 	}
 	if err := w.checkSockets(spec, status); err != nil {
 		return err
@@ -329,6 +337,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 		return w.table.Delete()
 	}
 	rules := capture.Rules{Slot: w.c.Slot, Strict: spec.Rules.Strict, Egress: spec.Rules.Egress, ProbePorts: spec.ProbePorts, ProbeSources: w.sources}
+	rules.Plaintext = spec.Plaintext
 	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, func(a netip.Addr) bool { return a.Is6() && a.IsGlobalUnicast() })
 	if spec.Rules.Capture {
 		rules.Destinations, rules.Shared, rules.Observed = *spec.Destinations, w.c.Shared, spec.Observed
@@ -348,6 +357,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 	if err := w.table.Warning(); w.tableErr.Changed(err) && err != nil {
 		w.c.Log.Warn("cannot fully prepare a pod; many short connections may exhaust its ports or reset older connections", logkey.Error, err)
 	}
+	w.closeRevoked(rules)
 	w.written = &rules
 	return guardErr
 }

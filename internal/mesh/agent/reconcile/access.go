@@ -25,6 +25,7 @@ func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies)
 	case old.Restricted && w.GetPoliciesUnavailable() && (next.Rules == nil || w.GetDefaultDeny()):
 		log.Warn("the AccessPolicy CRD is not available, so the pod keeps its last known policies; install the CRD")
 		next.Rules, next.Audit = old.Rules, old.Audit
+		next.Plaintext = p.Plaintext
 	case old.Restricted && !w.GetKnowsRules() && p.NewerPolicies && w.GetExclusion() == "":
 		log.Warn("the controller is too old for the pod's policies, so the pod keeps its Deny rules and its default")
 		next.Rules = withDenials(next.Rules, old.Rules)
@@ -43,6 +44,7 @@ func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies)
 	if w.GetKnowsExtensions() || next.Rules == nil {
 		p.Prunable = next.Rules.Prunable()
 	}
+	p.Plaintext = next.Plaintext
 	p.Strict = p.Strict || p.Access.IsRestricted()
 }
 
@@ -83,7 +85,7 @@ func (r *Reconciler) enforces(p *pod) bool {
 		return !p.facts.Running // a running pod's sandbox has yet to be found
 	}
 	hasRules := p.facts.Rules != nil && (p.facts.Rules.Strict || !p.Access.IsRestricted())
-	return hasRules && r.hasAccess(p) && r.appliesEgress(p) && p.admitted.Size() == p.Access.Size() && (!p.hasNarrowed() || p.review.isCurrent())
+	return hasRules && p.appliesPlaintext() && r.hasAccess(p) && r.appliesEgress(p) && p.admitted.Size() == p.Access.Size() && (!p.hasNarrowed() || p.review.isCurrent())
 }
 
 // hasAccess reports whether Envoy has accepted the admitted access of a pod.

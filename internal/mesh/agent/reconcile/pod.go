@@ -57,6 +57,7 @@ type progress struct {
 	Strict     bool            `json:"strict,omitempty"`
 	ProbePorts []uint16        `json:"probePorts,omitempty"`
 	Access     *mesh.Access    `json:"access,omitempty"`
+	Plaintext  mesh.Plaintext  `json:"plaintext,omitempty"`
 	// NewerPolicies means that a controller of 0.2.0 cannot read what Access came from.
 	NewerPolicies bool              `json:"newerPolicies,omitempty"`
 	Egress        *envoymesh.Egress `json:"egress,omitempty"`
@@ -256,6 +257,9 @@ func (r *Reconciler) configurePods() {
 			AwaitListeners: phase == lifecycle.Starting && r.loaded && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
 			AwaitIdle:      phase == lifecycle.Draining,
 			Egress:         r.egressSpec(p),
+		}
+		if phase != lifecycle.Blocked { // the peers of a blocked pod fall back to plaintext, which must fail
+			spec.Plaintext = p.Plaintext
 		}
 		if r.captured.revision == 0 && spec.Rules != nil && spec.Rules.Capture {
 			spec.Rules = nil // the destinations are unknown, so keep those in the table

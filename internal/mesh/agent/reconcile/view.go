@@ -25,6 +25,7 @@ type Pod struct {
 	Strict       bool                `json:"strict"`            // the pod refuses plaintext now
 	Access       *mesh.Access        `json:"access,omitempty"`  // the sum of the pod's AccessPolicies
 	Egress       *envoymesh.Egress   `json:"egress,omitempty"`  // the sum of its EgressPolicies
+	Plaintext    mesh.Plaintext      `json:"plaintext,omitempty"`
 	Condition    lifecycle.Condition `json:"condition,omitzero"`
 	Sandbox      string              `json:"sandbox,omitempty"`
 	Netns        string              `json:"netns,omitempty"`
@@ -42,6 +43,7 @@ func (r *Reconciler) Pods() []Pod {
 			Namespace: p.Namespace, Name: p.Name, UID: uid, Identity: p.Identity, State: p.State.Phase, Since: p.State.Since,
 			Exclusion: r.workloads[uid].GetExclusion(), Waiting: p.waiting, Strict: p.facts.Rules != nil && p.facts.Rules.Strict,
 			Condition: p.facts.Condition, Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, IPs: p.sandbox.IPs, Access: p.Access, Egress: p.Egress,
+			Plaintext: p.Plaintext,
 		}
 		if svid := r.svids[p.Identity]; svid != nil && p.want.SVID {
 			v.SVIDNotAfter = svid.NotAfter
