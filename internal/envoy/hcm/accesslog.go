@@ -41,7 +41,7 @@ func (t telemetry) accessLogs() ([]*accesslogv3.AccessLog, error) {
 		count(onConnect(true), openStreams(t.streamTags))
 	}
 	if t.inbound {
-		logs = append(logs, t.callLogger(&p))
+		logs = t.withCallLogger(&p, logs)
 	}
 	logs = append(logs, t.live.loggers(&p, t.tcp)...)
 	return logs, p.Err()

@@ -1,10 +1,12 @@
 package hcm
 
 import (
+	"cmp"
 	"time"
 
 	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
+	logv3 "github.com/envoyproxy/go-control-plane/envoy/data/accesslog/v3"
 	grpclogv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/access_loggers/grpc/v3"
 	tracingv3 "github.com/envoyproxy/go-control-plane/envoy/type/tracing/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -17,16 +19,24 @@ import (
 // Envoy: percent, 0 or 100 (ADR 0082).
 const CallLog = "aether.call_log.enabled."
 
+// AuditLog is like CallLog for a namespace with audited pods. It streams only the requests that audit mode would
+// deny, and those that stay open (ADR 0092).
+const AuditLog = "aether.call_log.audited."
+
 // The custom tags of a request in the call log. Connections have none, which would take memory in each filter chain.
 const (
 	CallDestination = "destination" // the application's address and port, also for a denied request
 	CallMethod      = "method"      // the entry's own field has no custom methods
 	CallDecision    = "decision"    // Allowed or Denied, if an enforced policy selects the pod
+	CallAudit       = "audit"       // Allowed or Denied, if the pod was audited when the request began
+	CallAuditRule   = "audit_rule"  // the rule that decided that
 )
 
 const (
 	// CallLogWait is the longest time for which Envoy holds an entry back.
 	CallLogWait = 500 * time.Millisecond
+	// OpenCallInterval is the time between the entries of an inbound request that has not ended.
+	OpenCallInterval = 5 * time.Second
 
 	callLogBuffer = 64 << 10 // bytes per worker
 )
@@ -38,15 +48,34 @@ func (t telemetry) callLogger(p *wire.Packer) *accesslogv3.AccessLog {
 	common.FilterStateObjectsToLog = []string{CallerKey}
 	watched := percent(CallLog+t.key, 0)
 	if t.tcp {
-		return logger(p, "envoy.access_loggers.tcp_grpc", all(onConnect(true), watched), &grpclogv3.TcpGrpcAccessLogConfig{CommonConfig: common})
+		return logger(p, "envoy.access_loggers.tcp_grpc", cmp.Or(t.audited, all(onConnect(true), watched)), &grpclogv3.TcpGrpcAccessLogConfig{CommonConfig: common})
 	}
 	common.CustomTags = []*tracingv3.CustomTag{
 		customTag(CallDestination, "%FILTER_STATE(envoy.network.transport_socket.original_dst_address:PLAIN)%"),
 		customTag(CallMethod, "%REQ(:METHOD)%"), customTag(CallDecision, "%DYNAMIC_METADATA("+rbacMetadata+":"+rbacResult+")%"),
+		customTag(CallAudit, "%DYNAMIC_METADATA("+rbacMetadata+":"+auditResult+")%"), customTag(CallAuditRule, "%DYNAMIC_METADATA("+rbacMetadata+":"+auditRule+")%"),
 	}
-	return logger(p, "envoy.access_loggers.http_grpc", watched, &grpclogv3.HttpGrpcAccessLogConfig{
+	audited := all(percent(AuditLog+t.key, 0), anyOf(stillOpen(true), t.audited))
+	return logger(p, "envoy.access_loggers.http_grpc", anyOf(watched, audited), &grpclogv3.HttpGrpcAccessLogConfig{
 		CommonConfig: common, AdditionalRequestHeadersToLog: []string{"content-type", "upgrade"},
 	})
+}
+
+// stillOpen selects the entries of requests that have not ended, or with false all other entries.
+func stillOpen(selected bool) *accesslogv3.AccessLogFilter {
+	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_LogTypeFilter{
+		LogTypeFilter: &accesslogv3.LogTypeFilter{Types: []logv3.AccessLogType{logv3.AccessLogType_DownstreamPeriodic}, Exclude: !selected},
+	}}
+}
+
+// withCallLogger adds the call logger to the loggers of an inbound side. Only it gets the entries of open requests.
+func (t telemetry) withCallLogger(p *wire.Packer, logs []*accesslogv3.AccessLog) []*accesslogv3.AccessLog {
+	if !t.tcp {
+		for _, l := range logs {
+			l.Filter = all(stillOpen(false), l.GetFilter())
+		}
+	}
+	return append(logs, t.callLogger(p))
 }
 
 // localLog returns the settings of a log that Envoy streams to the process next to it.

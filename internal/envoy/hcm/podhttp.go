@@ -92,6 +92,7 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 	}
 	m.RouteSpecifier = &hcmv3.HttpConnectionManager_ScopedRoutes{ScopedRoutes: scopedRoutes("")}
 	if p.Inbound {
+		m.AccessLogOptions = &hcmv3.HttpConnectionManager_HcmAccessLogOptions{AccessLogFlushInterval: durationpb.New(OpenCallInterval)}
 		m.ForwardClientCertDetails = hcmv3.HttpConnectionManager_SANITIZE_SET
 		m.SetCurrentClientCertDetails = &hcmv3.HttpConnectionManager_SetCurrentClientCertDetails{Uri: true}
 		markRetriable(m.GetLocalReplyConfig())

@@ -82,6 +82,9 @@ func (n Node) runtime() envoy.Runtime {
 		r.Gates[hcm.CallLog+namespace] = true
 	}
 	for _, p := range n.Pods {
+		if p.Access != nil && p.Access.Audit != nil {
+			r.Gates[hcm.AuditLog+p.Namespace] = true
+		}
 		p.setGates(r.Gates)
 		p.setEgressGates(r.Gates)
 		t := n.Telemetry[p.Namespace]

@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	logv3 "github.com/envoyproxy/go-control-plane/envoy/data/accesslog/v3"
 	servicev3 "github.com/envoyproxy/go-control-plane/envoy/service/accesslog/v3"
@@ -25,12 +26,18 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
 
-// Entry is a request that has ended, or a TCP connection that the application has accepted.
+// Entry is a request, or a TCP connection that the application has accepted.
 type Entry struct {
 	mesh.Call
 	Destination netip.Addr // the pod's address
 	GRPC        bool       // the request has a gRPC content type
 	Denied      bool       // an enforced AccessPolicy has denied the request
+	// Audit is hcm.Allowed or hcm.Denied for a request that the policies in audit mode have checked at its Start.
+	Audit     string
+	AuditRule string // the Deny rule behind hcm.Denied, if there is one
+	Start     time.Time
+	// Open means that the request has not ended. It has such an entry every hcm.OpenCallInterval, and one at its end.
+	Open bool
 }
 
 // Server is Envoy's access log service. It is safe for concurrent use.
@@ -118,6 +125,12 @@ func entryOf(common *logv3.AccessLogCommon) (e Entry, complete bool) {
 	to, err := netip.ParseAddrPort(cmp.Or(tags[hcm.CallDestination], net.JoinHostPort(upstream.GetAddress(), fmt.Sprint(upstream.GetPortValue()))))
 	e = Entry{Destination: to.Addr().Unmap(), Denied: tags[hcm.CallDecision] == hcm.Denied}
 	e.Identity, e.Port, e.Method = identityOf(common), uint32(to.Port()), tags[hcm.CallMethod]
+	e.Audit = tags[hcm.CallAudit]
+	if rule := tags[hcm.CallAuditRule]; e.Audit == hcm.Denied && rule != hcm.NoRule && rule != hcm.OtherRequests {
+		e.AuditRule = rule
+	}
+	e.Start = common.GetStartTime().AsTime()
+	e.Open = common.GetAccessLogType() == logv3.AccessLogType_DownstreamPeriodic
 	return e, err == nil && e.Identity != ""
 }
 
