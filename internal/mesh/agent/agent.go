@@ -117,7 +117,7 @@ func Run(ctx context.Context, c Config) (err error) {
 		{Name: "pod warnings", Run: a.warnings.Run},
 		{Name: "pod budgets", Run: a.budget.Run},
 		{Name: "traffic watches", Run: a.watcher.Run},
-		{Name: "plaintext audit", Run: a.auditor.Run},
+		{Name: "policy audit", Run: a.auditor.Run},
 		{Name: "MeshConfig files", Run: a.meshFile.Run},
 		{Name: "reconciler", Run: a.reconciler.Run},
 		{Name: "auth service", Run: a.auth.Run},
@@ -172,7 +172,7 @@ func (a *agent) setupReconciler() (err error) {
 			Collector: otlp.Endpoint != "", Preload: a.preloadBudget(), ReceiveBuffer: wire.ReceiveBuffer(c.ReceiveBufferKiB),
 		},
 		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
-		Pods: a.kernel.Node, TargetsChanged: a.targetsChanged, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,
+		Pods: a.kernel.Node, TargetsChanged: a.targetsChanged, AuditProgress: a.auditProgress, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,
 	})
 	return err
 }
@@ -200,9 +200,10 @@ func (a *agent) envoyError() error {
 
 func (a *agent) pages() map[string]inspect.Page {
 	return map[string]inspect.Page{
-		PodsPath:         func(*http.Request) (any, error) { return a.reconciler.Pods(), nil },
-		DestinationsPath: func(*http.Request) (any, error) { return a.reconciler.Destinations(), nil },
-		observe.Path:     func(r *http.Request) (any, error) { return a.readWatch(r) },
+		PodsPath:          func(*http.Request) (any, error) { return a.reconciler.Pods(), nil },
+		DestinationsPath:  func(*http.Request) (any, error) { return a.reconciler.Destinations(), nil },
+		observe.Path:      func(r *http.Request) (any, error) { return a.readWatch(r) },
+		observe.AuditPath: func(r *http.Request) (any, error) { return a.readAudit(r), nil },
 		RecordsPath: func(*http.Request) (any, error) {
 			out := []inspect.Resource{}
 			for _, s := range a.streams() {

@@ -7,23 +7,34 @@ import (
 	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/internal/proxy/livestats"
 )
 
 func (a *agent) setupWatch() (err error) {
 	node := watch.Node{Targets: a.reconciler.Targets, ProbeSources: a.kernel.ProbeSourcesOf}
-	a.watcher = watch.New(watch.Config{
+	config := watch.Config{
 		Node: node, Stream: a.reconciler.SetWatched, ClusterAddresses: a.reconciler.ClusterAddresses, Losses: a.CallLog.Losses, Log: a.c.Log,
 		OpenStreams: func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
+	}
+	a.watcher = watch.New(config)
+	a.auditor, err = watch.NewAuditor(config, a.c.Metrics, a.wake.Send)
+	a.CallLog.Subscribe(func(entries []calllog.Entry) {
+		a.watcher.Record(entries)
+		a.auditor.Record(entries)
 	})
-	a.CallLog.Subscribe(a.watcher.Record)
-	a.auditor, err = watch.NewAuditor(node, a.c.Log, a.c.Metrics)
 	return err
 }
 
 func (a *agent) targetsChanged() {
 	a.watcher.Wake()
 	a.auditor.Wake()
+}
+
+func (a *agent) auditProgress(sandboxID string) watch.Progress { return a.auditor.Progress(sandboxID) }
+
+func (a *agent) readAudit(r *http.Request) observe.Audit {
+	return a.auditor.Read(r.Context(), r.URL.Query().Get(observe.NamespaceParameter))
 }
 
 func (a *agent) readWatch(r *http.Request) (observe.Report, error) {

@@ -1,5 +1,6 @@
 // Package observe describes the traffic that an agent has seen while "aetherctl policy suggest" watches a namespace,
-// and reduces request paths to the patterns of an AccessPolicy. It does no I/O.
+// or during an audit. It reduces request paths to the patterns of an AccessPolicy, and checks recorded traffic against
+// policies. It does no I/O.
 package observe
 
 import (
@@ -100,15 +101,17 @@ type Opening struct {
 }
 
 // Sent classifies the first data of a client.
-type Sent string
+type Sent = mesh.Sent
 
 // Values of Sent.
 const (
-	SentTLS     Sent = "tls"
-	SentHTTP    Sent = "http"     // HTTP/1.1, or HTTP/2 without TLS
-	SentHTTP10  Sent = "http/1.0" // Envoy checks its Host only at the web ports
-	SentProxy   Sent = "proxy"    // a request to a forward proxy: CONNECT, or one with an absolute URL
-	SentOther   Sent = "other"    // the client spoke first, in another protocol
-	SentNothing Sent = "nothing"  // the server spoke first, or the connection stayed idle
-	SentUnknown Sent = "unknown"  // the connection is older than the observation, or it ended before any data
+	SentTLS     = mesh.SentTLS
+	SentHTTP    = mesh.SentHTTP
+	SentHTTP10  = mesh.SentHTTP10
+	SentProxy   = mesh.SentProxy
+	SentOther   = mesh.SentOther
+	SentNothing = mesh.SentNothing
+	SentUnknown = mesh.SentUnknown
+	// SentUnreadable is TLS or HTTP whose name is beyond the data that the agent copies. A watch reports SentUnknown instead.
+	SentUnreadable Sent = "unreadable"
 )

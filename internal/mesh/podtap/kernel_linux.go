@@ -9,8 +9,6 @@ import (
 	"github.com/google/nftables"
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
-
-	"aether.io/aether/internal/mesh/netns"
 )
 
 // The constants of linux/netfilter/nfnetlink_log.h.
@@ -40,10 +38,10 @@ type kernel struct {
 	owner *netlink.Conn // owns the table, which the kernel deletes when it closes
 }
 
-func openKernel(pod netns.Namespace, outbound bool) (*kernel, error) {
+func openKernel(config Config) (*kernel, error) {
 	k := &kernel{}
 	var nft *nftables.Conn
-	err := pod.Do(func() (err error) {
+	err := config.Pod.Do(func() (err error) {
 		if k.log, err = netlink.Dial(unix.NETLINK_NETFILTER, nil); err != nil {
 			return err
 		}
@@ -54,7 +52,7 @@ func openKernel(pod netns.Namespace, outbound bool) (*kernel, error) {
 		return err
 	})
 	if err == nil {
-		err = k.start(nft, outbound)
+		err = k.start(nft, config)
 	}
 	if err != nil {
 		k.close()
@@ -63,8 +61,8 @@ func openKernel(pod netns.Namespace, outbound bool) (*kernel, error) {
 	return k, nil
 }
 
-func (k *kernel) start(nft *nftables.Conn, outbound bool) error {
-	if err := k.log.SetReadBuffer(bufferBytes); err != nil {
+func (k *kernel) start(nft *nftables.Conn, c Config) error {
+	if err := k.log.SetReadBuffer(4 * bufferBytes); err != nil {
 		return err
 	}
 	group, err := k.bind()
@@ -75,7 +73,7 @@ func (k *kernel) start(nft *nftables.Conn, outbound bool) error {
 	if err := k.createTable(table); err != nil {
 		return fmt.Errorf("create table %s: %w", table.Name, err)
 	}
-	addRules(nft, table, group, outbound)
+	addRules(nft, table, group, c)
 	return nft.Flush()
 }
 
@@ -136,6 +134,10 @@ func (k *kernel) receive() (packets []packet, err error) {
 		packets = append(packets, p)
 	}
 	return packets, err
+}
+
+func (k *kernel) setDeadline(t time.Time) {
+	_ = k.log.SetReadDeadline(t) // fails only for a closed socket, which receive reports
 }
 
 // close releases the table before the group, so that the next Tap of the group finds the table's name free.

@@ -4,12 +4,12 @@ package podtap
 
 import (
 	"errors"
-
-	"aether.io/aether/internal/mesh/netns"
+	"time"
 )
 
 type kernel struct{}
 
-func openKernel(netns.Namespace, bool) (*kernel, error) { return nil, errors.ErrUnsupported }
-func (*kernel) receive() ([]packet, error)              { return nil, errors.ErrUnsupported }
-func (*kernel) close()                                  {}
+func openKernel(Config) (*kernel, error)   { return nil, errors.ErrUnsupported }
+func (*kernel) receive() ([]packet, error) { return nil, errors.ErrUnsupported }
+func (*kernel) setDeadline(time.Time)      {}
+func (*kernel) close()                     {}

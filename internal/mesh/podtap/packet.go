@@ -3,12 +3,14 @@ package podtap
 import (
 	"encoding/binary"
 	"net/netip"
+	"time"
 )
 
 const (
 	protocolTCP, protocolUDP = 6, 17
 	flagSYN, flagACK         = 0x02, 0x10
 	flagFIN, flagRST         = 0x01, 0x04
+	flagPSH                  = 0x08
 	dnsPort                  = 53
 
 	maxRecent = 1024 // flows in one generation
@@ -42,23 +44,31 @@ type decoder struct {
 	c     Config
 	flows recent // reported connections, so that a retransmission does not count
 	dns   dnsDecoder
+	dials dials
 }
 
-func (d *decoder) decode(p packet) {
+func newDecoder(c Config, resolvers Resolvers) *decoder {
+	return &decoder{c: c, dns: dnsDecoder{resolvers: resolvers}, dials: dials{opened: c.Outbound, lost: c.Lost, pending: map[flow]*dial{}}}
+}
+
+func (d *decoder) decode(p packet, now time.Time) {
 	s, valid := parse(p.data)
 	pair := flow{from: s.from, to: s.to}
 	switch {
 	case !valid:
 	case s.opens && p.inbound:
-		if !d.flows.has(s.flow) && !d.flows.has(pair) {
+		if d.c.Inbound != nil && !d.flows.has(s.flow) && !d.flows.has(pair) {
 			d.flows.add(s.flow)
 			d.c.Inbound(s.from.Addr(), s.to.Port())
 		}
 	case d.c.Outbound == nil:
 	case s.opens:
-		d.c.Outbound(s.to)
+		d.dials.start(s, now)
 	case p.inbound:
 		d.resolve(s)
+		d.dials.received(s, now)
+	default:
+		d.dials.sent(s, now)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 )
 
 func ipv4(inbound bool, protocol byte, remote byte, localPort, remotePort uint16, rest []byte) packet {
@@ -31,12 +32,10 @@ func TestDecoder(t *testing.T) {
 	} {
 		got := ""
 		d := decoder{c: Config{
-			Inbound:  func(source netip.Addr, port uint16) { got += fmt.Sprint(source, ">", port, " ") },
-			Outbound: func(to netip.AddrPort) { got += fmt.Sprint(to, " ") },
-			Resolved: func(name string, ip netip.Addr) { got += fmt.Sprint(name, "=", ip, " ") },
+			Inbound: func(source netip.Addr, port uint16) { got += fmt.Sprint(source, ">", port, " ") },
 		}}
 		for _, p := range c.packets {
-			d.decode(p)
+			d.decode(p, time.Time{})
 		}
 		if got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

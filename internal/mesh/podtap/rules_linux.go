@@ -20,28 +20,32 @@ const (
 )
 
 // addRules queues the chains. Their only verdict ends the chain, which leaves the packet to the other tables.
-func addRules(nft *nftables.Conn, table *nftables.Table, group uint16, outbound bool) {
-	chain := func(name string, hook *nftables.ChainHook, priority nftables.ChainPriority) func(...[]expr.Any) {
-		c := nft.AddChain(&nftables.Chain{Table: table, Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: &priority})
-		return func(matches ...[]expr.Any) {
-			copyPacket := []expr.Any{&expr.Log{Key: 1 << unix.NFTA_LOG_GROUP, Group: group}, &expr.Verdict{Kind: expr.VerdictAccept}}
-			nft.AddRule(&nftables.Rule{Table: table, Chain: c, Exprs: append(slices.Concat(matches...), copyPacket...)})
+func addRules(nft *nftables.Conn, table *nftables.Table, group uint16, c Config) {
+	chain := func(name string, hook *nftables.ChainHook, priority nftables.ChainPriority) func(uint32, ...[]expr.Any) {
+		ch := nft.AddChain(&nftables.Chain{Table: table, Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: &priority})
+		return func(bytes uint32, rules ...[]expr.Any) {
+			copyPacket := &expr.Log{Key: 1<<unix.NFTA_LOG_GROUP | 1<<unix.NFTA_LOG_SNAPLEN, Group: group, Snaplen: bytes}
+			for _, match := range rules {
+				nft.AddRule(&nftables.Rule{Table: table, Chain: ch, Exprs: append(match, copyPacket, &expr.Verdict{Kind: expr.VerdictAccept})})
+			}
 		}
 	}
-	var plaintext []expr.Any
-	for slot := range mesh.Slots {
-		plaintext = append(plaintext, port(destinationPort, expr.CmpOpNeq, slot.Port(mesh.InboundPort))...)
-	}
 	in := chain("inbound", nftables.ChainHookInput, afterFilter)
-	in(syn(), metaIsNot(expr.MetaKeyIIF, loopbackIndex), plaintext)
-	if !outbound {
+	if c.Inbound != nil {
+		plaintext := slices.Concat(syn(), metaIsNot(expr.MetaKeyIIF, loopbackIndex))
+		for slot := range mesh.Slots {
+			plaintext = append(plaintext, port(destinationPort, expr.CmpOpNeq, slot.Port(mesh.InboundPort))...)
+		}
+		in(shortPacket, plaintext)
+	}
+	if c.Outbound == nil {
 		return
 	}
+	client, server := openingRules()
 	out := chain("outbound", nftables.ChainHookOutput, beforeNAT)
-	out(syn(), metaIsNot(expr.MetaKeyOIF, loopbackIndex), metaIsNot(expr.MetaKeyMARK, mesh.SocketMark))
-	for _, reply := range DNSReplies() {
-		in(reply)
-	}
+	out(shortPacket+maxOpeningBytes, client...)
+	in(copyBytes, DNSReplies()...)
+	in(shortPacket, server...)
 }
 
 func compare(op expr.CmpOp, value ...byte) expr.Any {

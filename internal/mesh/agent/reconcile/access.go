@@ -84,6 +84,9 @@ func (r *Reconciler) enforces(p *pod) bool {
 	if p.State.Phase == lifecycle.Absent {
 		return !p.facts.Running // a running pod's sandbox has yet to be found
 	}
+	if !r.audits(p) {
+		return false
+	}
 	hasRules := p.facts.Rules != nil && (p.facts.Rules.Strict || !p.Access.IsRestricted())
 	return hasRules && p.appliesPlaintext() && r.hasAccess(p) && r.appliesEgress(p) && p.admitted.Size() == p.Access.Size() && (!p.hasNarrowed() || p.review.isCurrent())
 }

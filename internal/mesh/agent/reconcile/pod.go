@@ -37,6 +37,7 @@ type pod struct {
 	admitted    *mesh.Access // the part of Access that fits the namespace's quota
 	sent        sentAccess
 	review      review
+	audit       auditState
 	egress      egressProgress
 	portInUse   time.Time // since when the application keeps Envoy from listening; zero if it does not
 
@@ -223,7 +224,8 @@ func (r *Reconciler) advancePods(now time.Time) time.Time {
 		p.State, p.facts, p.want = state, facts, state.Want(facts, r.c.Timing, now)
 		p.EgressListening = p.EgressListening && p.want.Listeners != lifecycle.NoListeners
 		r.checkPorts(p, now)
-		if p.waiting = state.Waiting(facts, r.c.Timing, now); p.waiting == "" {
+		p.waiting = cmp.Or(state.Waiting(facts, r.c.Timing, now), r.awaitsAudit(p))
+		if p.waiting == "" {
 			p.finish(nil)
 		} else if cause != "" {
 			p.waiting += ": " + cause

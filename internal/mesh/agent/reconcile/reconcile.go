@@ -57,6 +57,7 @@ type Config struct {
 	Envoy                Envoy
 	OpenStreams          func(context.Context) ([]mesh.OpenStream, error) // reads them from Envoy
 	TargetsChanged       func()                                           // must not block
+	AuditProgress        func(sandboxID string) watch.Progress            // must not block
 
 	Plan      plan.Config
 	Sandboxes sandbox.Store

@@ -188,6 +188,7 @@ func (r *Reconciler) setWorkload(name resource.Name, res *resource.Resource) err
 	r.workloads[name.Name] = w
 	p := r.pod(w.GetUid(), time.Now())
 	p.update(w)
+	p.setAudit(policies)
 	r.setPolicies(p, w, policies)
 	r.setEgress(p, w, policies)
 	return nil

@@ -15,16 +15,23 @@ func (r *Reconciler) Targets() []watch.Target { return *cmp.Or(r.targets.Load(),
 func (r *Reconciler) publishTargets() {
 	var targets []watch.Target
 	for uid, p := range r.pods {
-		if p.worker == nil || p.facts.Membership == lifecycle.Excluded || r.workloads[uid] == nil && p.want.Listeners == lifecycle.NoListeners {
+		if !r.isTarget(p) {
 			continue
 		}
 		// Until the pod has settled, its peers still send plaintext, and enforcement would not refuse it.
-		audited := p.Access != nil && p.Access.Audit != nil && !p.Strict && p.State.Settled && r.isOwner()
-		targets = append(targets, watch.Target{Sandbox: p.sandbox, Record: r.workloads[uid], ProbePorts: p.ProbePorts, Audited: audited})
+		plaintext := p.audit.hasAccess() && p.State.Settled && (!p.Strict || len(p.audit.policies.Plaintext) > 0)
+		targets = append(targets, watch.Target{
+			Sandbox: p.sandbox, Record: r.workloads[uid], ProbePorts: p.ProbePorts, Policies: p.audit.policies, Owner: r.isOwner(), Resumed: p.audit.resumed,
+			Plaintext: plaintext, Accepted: !p.audit.hasAccess() || r.hasAccess(p) && p.admitted != nil && p.admitted.Audit != nil,
+		})
 	}
 	if r.targets.Store(&targets); r.c.TargetsChanged != nil {
 		r.c.TargetsChanged()
 	}
+}
+
+func (r *Reconciler) isTarget(p *pod) bool {
+	return p.worker != nil && p.facts.Membership != lifecycle.Excluded && (r.workloads[p.uid] != nil || p.want.Listeners != lifecycle.NoListeners)
 }
 
 // SetWatched sets the namespaces whose calls Envoy streams to the agent.

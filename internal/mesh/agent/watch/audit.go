@@ -1,82 +1,231 @@
 package watch
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"log/slog"
+	"maps"
+	"net"
 	"net/netip"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/time/rate"
 
+	"aether.io/aether/internal/mesh/agent/hostnames"
 	"aether.io/aether/internal/mesh/observe"
-	"aether.io/aether/internal/mesh/podtap"
-	"aether.io/aether/internal/mesh/sandbox"
-	"aether.io/aether/internal/process/logkey"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/run"
 )
 
-// In each logPeriod, a pod logs each pair of caller and port once, and at most maxLogged pairs.
 const (
-	logPeriod = time.Minute
-	maxLogged = 20
+	// tick is the time between steps while a pod is audited.
+	tick = time.Second
+	// scanInterval is the time between listings of the open connections.
+	scanInterval = 30 * time.Second
+	// lateCalls is how long Envoy may still report the calls of a deleted pod.
+	lateCalls = 10 * time.Second
+	// maxOfDeleted bounds the findings and gaps of all deleted pods of a node.
+	maxOfDeleted = 5000
 )
 
-// Auditor logs and counts the plaintext connections that the enforcement of a pod's policies would refuse.
+// Auditor records the traffic that the enforcement of the pods' policies would deny (ADR 0092). It also logs and counts
+// the part that Envoy does not see. It is safe for concurrent use.
 type Auditor struct {
-	log   *slog.Logger
-	wake  run.Signal
-	taps  taps
-	total *prometheus.CounterVec
+	c        Config
+	changed  func()
+	wake     run.Signal
+	started  time.Time
+	metrics  auditMetrics
+	lookups  *hostnames.Resolver
+	progress atomic.Pointer[map[string]Progress] // by sandbox ID
+
+	io                sync.Mutex // serializes steps and readings, and guards the fields below; taken before mu
+	inbound, outbound taps
+	cluster           cluster
+	losses            *uint64 // Envoy's losses at the last scan
+	scanned           time.Time
+	discarded         map[string]time.Time // see observe.Audit
+
+	mu   sync.Mutex             // guards the fields below; a writer also holds io; taken before the mutex of a pod
+	pods map[string]*auditedPod // by UID; includes deleted pods
+	byIP map[netip.Addr]*auditedPod
 }
 
-// NewAuditor returns an Auditor. It does no I/O.
-func NewAuditor(node Node, log *slog.Logger, metrics prometheus.Registerer) (*Auditor, error) {
-	a := &Auditor{log: log, wake: run.NewSignal(), total: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "aether_agent_plaintext_audited_total", Help: "Plaintext connections that a pod accepted only because its policies are in audit mode.",
-	}, []string{"destination_namespace", "destination_pod"})}
-	a.taps = taps{node: node, config: a.config, closed: func(p sandbox.Pod) {
-		if !slices.ContainsFunc(node.Targets(), func(t Target) bool { return t.Audited && t.Sandbox.Pod.String() == p.String() }) {
-			a.total.DeleteLabelValues(p.Namespace, p.Name)
-		}
-	}}
-	if err := metrics.Register(a.total); err != nil {
-		return nil, fmt.Errorf("register metrics: %w", err)
+// Progress is the state of a pod's audit.
+type Progress struct {
+	Policies *mesh.Policies // of the Target for which the Auditor has tried to open the taps
+	Running  bool           // the traffic is checked against them
+}
+
+// NewAuditor returns an Auditor, which does not use Config.Stream. It calls changed, which must not block, when a
+// Progress changes. It does no I/O.
+func NewAuditor(c Config, registry prometheus.Registerer, changed func()) (*Auditor, error) {
+	metrics, err := newAuditMetrics(registry)
+	if err != nil {
+		return nil, err
 	}
+	a := &Auditor{
+		c: c, changed: changed, wake: run.NewSignal(), started: time.Now(), metrics: metrics, cluster: newCluster(c),
+		discarded: map[string]time.Time{}, pods: map[string]*auditedPod{}, byIP: map[netip.Addr]*auditedPod{},
+	}
+	a.lookups = hostnames.New(hostnames.Config{Lookup: net.DefaultResolver.LookupNetIP, Wake: a.wake.Send, Log: c.Log})
+	a.inbound = taps{node: c.Node, config: a.inboundConfig, closed: metrics.deletePlaintext}
+	a.outbound = taps{node: c.Node, config: a.outboundConfig}
+	a.progress.Store(&map[string]Progress{})
 	return a, nil
 }
 
 // Wake reports a change of the Targets. It does not block.
 func (a *Auditor) Wake() { a.wake.Send() }
 
+// Progress returns the state of the pod with a sandbox. It does not block.
+func (a *Auditor) Progress(sandboxID string) Progress { return (*a.progress.Load())[sandboxID] }
+
 // Run observes the audited pods until ctx is done.
 func (a *Auditor) Run(ctx context.Context) error {
-	defer a.taps.close()
-	return run.Loop(ctx, a.wake, func(ctx context.Context) (again time.Time) {
-		if a.taps.set(ctx, slices.DeleteFunc(slices.Clone(a.taps.node.Targets()), func(t Target) bool { return !t.Audited })) {
-			again = time.Now().Add(retry)
-		}
-		return again
-	})
+	defer a.lookups.Wait()
+	defer func() {
+		a.io.Lock()
+		defer a.io.Unlock()
+		a.inbound.close()
+		a.outbound.close()
+	}()
+	return run.Loop(ctx, a.wake, a.step)
 }
 
-func (a *Auditor) config(t Target) podtap.Config {
-	pod := t.Sandbox.Pod
-	log, total := a.log.With(logkey.Namespace, pod.Namespace, logkey.Pod, pod.Name), a.total.WithLabelValues(pod.Namespace, pod.Name)
-	logged, newPeriod, lost := map[observe.Plaintext]bool{}, rate.Sometimes{Interval: logPeriod}, rate.Sometimes{Interval: logPeriod}
-	return podtap.Config{
-		Inbound: func(source netip.Addr, port uint16) {
-			total.Inc()
-			newPeriod.Do(func() { clear(logged) })
-			if caller := (observe.Plaintext{Source: source, Port: port}); !logged[caller] && len(logged) < maxLogged {
-				logged[caller] = true
-				log.Warn("audit: enforcing the pod's policies would refuse a plaintext caller; add the caller to the mesh", "client_address", source.String(), "destination_port", port)
-			}
-		},
-		Lost: func(err error) {
-			lost.Do(func() { log.Warn("audit: cannot report all plaintext callers of the pod", logkey.Error, err) })
-		},
+func (a *Auditor) step(ctx context.Context) (again time.Time) {
+	a.io.Lock()
+	defer a.io.Unlock()
+	now, targets := time.Now(), a.c.Targets()
+	audited := only(targets, Target.isAudited)
+	edited := a.setPods(targets, now)
+	a.inbound.set(ctx, only(audited, func(t Target) bool { return t.Plaintext && t.Owner }))
+	a.outbound.set(ctx, only(audited, func(t Target) bool { return t.Policies.EgressAudit != nil && t.Owner }))
+	a.lookUp(ctx, audited)
+	a.checkDials(now.Add(-tick))
+	if edited || now.Sub(a.scanned) >= scanInterval {
+		a.scan(ctx, now)
 	}
+	a.publish(audited, now)
+	waiting := a.discard(now)
+	if len(audited) == 0 && !waiting {
+		a.cluster = newCluster(a.c) // releases its memory
+		return time.Time{}
+	}
+	return now.Add(tick)
+}
+
+func only(targets []Target, keep func(Target) bool) []Target {
+	return slices.DeleteFunc(slices.Clone(targets), func(t Target) bool { return !keep(t) })
+}
+
+// setPods creates and updates the records. It reports whether the policies of a pod have taken effect.
+func (a *Auditor) setPods(targets []Target, now time.Time) (edited bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	present := map[string]bool{}
+	for _, t := range targets {
+		uid := t.Sandbox.Pod.UID
+		if a.pods[uid] == nil && t.isAudited() {
+			a.pods[uid] = newAuditedPod(t, a.metrics, a.c.Log)
+		}
+		for _, ip := range t.Sandbox.IPs { // any pod may have taken the address of a deleted one
+			a.byIP[ip] = a.pods[uid]
+		}
+		if p := a.pods[uid]; p != nil && t.Policies != nil {
+			present[uid] = true
+			tookEffect := p.update(t, now)
+			edited = edited || tookEffect
+		}
+	}
+	for uid, p := range a.pods {
+		if !present[uid] && p.deleted.IsZero() {
+			p.deleted = now
+		}
+	}
+	return edited
+}
+
+func (a *Auditor) publish(audited []Target, now time.Time) {
+	next := map[string]Progress{}
+	for _, t := range audited {
+		p := a.pods[t.Sandbox.Pod.UID]
+		// A kernel that cannot report plaintext callers leaves a gap, but Envoy still audits the other calls.
+		running := !p.since.IsZero() && (t.Policies.EgressAudit == nil || !t.Owner || a.outbound.isOpen(t))
+		next[t.Sandbox.ID] = Progress{Policies: t.Policies, Running: running}
+		if p.resumed {
+			p.addGap("the agent restarted or was replaced, and lacks the earlier record", now)
+			p.resumed = !running || !t.Owner
+		}
+	}
+	last := a.progress.Swap(&next)
+	if !maps.Equal(*last, next) {
+		a.changed()
+	}
+}
+
+// discard drops the records that are not needed or do not fit. It reports whether a deleted pod awaits late calls.
+func (a *Auditor) discard(now time.Time) (waiting bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	var deleted []*auditedPod
+	for uid, p := range a.pods {
+		switch {
+		case !p.target.isAudited():
+			delete(a.pods, uid)
+		case p.deleted.IsZero():
+		case now.Sub(p.deleted) < lateCalls:
+			waiting = true
+		default:
+			p.release(a.hasSuccessor)
+			deleted = append(deleted, p)
+		}
+	}
+	slices.SortFunc(deleted, func(p, q *auditedPod) int { return q.deleted.Compare(p.deleted) })
+	total := 0
+	for _, p := range deleted {
+		size := p.size()
+		total += size
+		if size == 0 || total > maxOfDeleted {
+			delete(a.pods, p.pod.UID)
+		}
+		if size > 0 && total > maxOfDeleted && p.deleted.After(a.discarded[p.pod.Namespace]) {
+			a.discarded[p.pod.Namespace] = p.deleted
+		}
+	}
+	maps.DeleteFunc(a.byIP, func(_ netip.Addr, p *auditedPod) bool { return p == nil || a.pods[p.pod.UID] != p })
+	return waiting
+}
+
+// hasSuccessor reports whether a running pod has the name of a deleted one, as in a StatefulSet.
+func (a *Auditor) hasSuccessor(deleted *auditedPod) bool {
+	return slices.ContainsFunc(a.live(), func(p *auditedPod) bool { return p.pod.String() == deleted.pod.String() })
+}
+
+// live needs io.
+func (a *Auditor) live() []*auditedPod {
+	return slices.DeleteFunc(slices.Collect(maps.Values(a.pods)), func(p *auditedPod) bool { return !p.deleted.IsZero() })
+}
+
+// Read returns the record of a namespace, or of all for "".
+func (a *Auditor) Read(ctx context.Context, namespace string) observe.Audit {
+	a.io.Lock()
+	defer a.io.Unlock()
+	now := time.Now()
+	a.checkDials(now)
+	a.scan(context.WithoutCancel(ctx), now) // a reader that gives up must leave no gap
+	out := observe.Audit{Started: a.started, Time: now, Pods: []observe.AuditedPod{}, Discarded: maps.Clone(a.discarded)}
+	for _, uid := range slices.Sorted(maps.Keys(a.pods)) {
+		p := a.pods[uid]
+		if cmp.Or(namespace, p.pod.Namespace) != p.pod.Namespace {
+			continue
+		}
+		t, record := p.target, p.report(now)
+		record.Egress = a.outbound.isOpen(t)
+		record.Access = p.deleted.IsZero() && t.Owner && t.Policies.Audit != nil && !p.since.IsZero() && (!t.Plaintext || a.inbound.isOpen(t))
+		out.Pods = append(out.Pods, record)
+	}
+	return out
 }

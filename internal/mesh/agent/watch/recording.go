@@ -21,7 +21,7 @@ const (
 	// maxEntries bounds each kind of entry in one watch, so that a flood of one kind does not displace the others.
 	maxEntries  = 10000
 	maxProblems = 20
-	dnsPort     = 53
+	maxOpenings = 8 // of a destination, besides those that name it
 )
 
 // The kinds of entries, as a problem names them.
@@ -47,9 +47,9 @@ type recording struct {
 
 	mu       sync.Mutex // guards the fields below, and the pods
 	pods     map[string]*pod
-	byIP     map[netip.Addr]*pod     // keeps a deleted pod, because its last calls arrive late
-	inside   map[netip.AddrPort]bool // keeps all addresses that the cluster had during the watch
-	entries  map[string]int          // by kind
+	byIP     map[netip.Addr]*pod // keeps a deleted pod, because its last calls arrive late
+	inside   addressSet          // keeps all addresses that the cluster had during the watch
+	entries  map[string]int      // by kind
 	problems map[string]bool
 }
 
@@ -58,14 +58,14 @@ type pod struct {
 	record    *meshv1.Workload
 	calls     observe.Calls
 	plaintext map[observe.Plaintext]bool
-	outside   map[netip.AddrPort]bool
+	outside   map[netip.AddrPort][]observe.Opening
 	names     map[netip.Addr][]string
 }
 
 func newRecording(c Config, namespace string) *recording {
 	r := &recording{
 		c: c, namespace: namespace, since: time.Now(), pods: map[string]*pod{}, byIP: map[netip.Addr]*pod{},
-		inside: map[netip.AddrPort]bool{}, entries: map[string]int{}, problems: map[string]bool{},
+		inside: addressSet{}, entries: map[string]int{}, problems: map[string]bool{},
 	}
 	r.taps = taps{node: c.Node, config: r.tapConfig}
 	return r
@@ -84,7 +84,7 @@ func (r *recording) follow(ctx context.Context) {
 		for _, t := range targets {
 			uid := t.Sandbox.Pod.UID
 			if r.pods[uid] == nil {
-				r.pods[uid] = &pod{name: t.Sandbox.Pod.Name, plaintext: map[observe.Plaintext]bool{}, outside: map[netip.AddrPort]bool{}, names: map[netip.Addr][]string{}}
+				r.pods[uid] = &pod{name: t.Sandbox.Pod.Name, plaintext: map[observe.Plaintext]bool{}, outside: map[netip.AddrPort][]observe.Opening{}, names: map[netip.Addr][]string{}}
 			}
 			r.pods[uid].record = cmp.Or(t.Record, r.pods[uid].record)
 		}
@@ -108,10 +108,6 @@ func (r *recording) readAddresses() {
 			r.inside[a] = true
 		}
 	})
-}
-
-func (r *recording) isInside(to netip.AddrPort) bool {
-	return r.inside[to] || r.inside[netip.AddrPortFrom(to.Addr(), 0)] || to.Port() == dnsPort && to.Addr().IsLinkLocalUnicast()
 }
 
 // fits reports whether another entry of a kind may be stored. The caller holds mu.
@@ -146,17 +142,32 @@ func (r *recording) tapConfig(t Target) podtap.Config {
 			caller := observe.Plaintext{Source: source, Port: port}
 			store(plaintext, func() bool { return !p.plaintext[caller] }, func() { p.plaintext[caller] = true })
 		},
-		Outbound: func(to netip.AddrPort) {
-			store(destinations, func() bool { return !p.outside[to] && !r.isInside(to) }, func() { p.outside[to] = true })
+		Outbound: func(d podtap.Dial) {
+			if d.Sent == observe.SentUnreadable {
+				d.Sent = observe.SentUnknown
+			}
+			isNew := func() bool { return !r.inside.has(d.Remote) && p.lacks(d) }
+			store(destinations, isNew, func() { p.outside[d.Remote] = append(p.outside[d.Remote], d.Opening) })
 		},
 		Resolved: func(name string, ip netip.Addr) {
-			isNew := func() bool { return !slices.Contains(p.names[ip], name) && !r.isInside(netip.AddrPortFrom(ip, 0)) }
+			isNew := func() bool { return !slices.Contains(p.names[ip], name) && !r.inside.has(netip.AddrPortFrom(ip, 0)) }
 			store(names, isNew, func() { p.names[ip] = append(p.names[ip], name) })
 		},
 		Lost: func(err error) {
 			r.problem("plaintext callers and outside destinations of pod %s may be missing: %v", p.name, err)
 		},
 	}
+}
+
+// lacks reports whether a connection adds to what is known. A proxy can send any number of other servers' names.
+func (p *pod) lacks(d podtap.Dial) bool {
+	names, openings, foreign := p.names[d.Remote.Addr()], p.outside[d.Remote], 0
+	for _, o := range openings {
+		if !slices.Contains(names, o.Name) {
+			foreign++
+		}
+	}
+	return !slices.Contains(openings, d.Opening) && (foreign < maxOpenings || slices.Contains(names, d.Name))
 }
 
 func (r *recording) addCalls(entries []calllog.Entry) {
@@ -223,11 +234,14 @@ func (r *recording) report() observe.Report {
 func (r *recording) outside(p *pod) (list []observe.Outside) {
 	policies, _ := mesh.DecodePolicies(p.record) // the reconciler has validated the record
 	for _, to := range slices.SortedFunc(maps.Keys(p.outside), netip.AddrPort.Compare) {
-		if r.isInside(to) {
+		if r.inside.has(to) {
 			continue
 		}
 		allows := func(host string) bool { return policies.Egress.Allows(host, uint32(to.Port())) }
 		o := observe.Outside{Address: to, Names: slices.Sorted(slices.Values(p.names[to.Addr()]))}
+		o.Openings = slices.SortedFunc(slices.Values(p.outside[to]), func(a, b observe.Opening) int {
+			return cmp.Or(cmp.Compare(a.Sent, b.Sent), cmp.Compare(a.Name, b.Name))
+		})
 		switch {
 		case allows(to.Addr().String()):
 		case slices.ContainsFunc(o.Names, allows):

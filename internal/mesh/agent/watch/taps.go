@@ -11,6 +11,7 @@ import (
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/internal/model/mesh"
 )
 
 // retry is the time between attempts to open a pod's tap.
@@ -21,9 +22,18 @@ type Target struct {
 	Sandbox    sandbox.Sandbox
 	Record     *meshv1.Workload // read-only; nil once the pod is deleted
 	ProbePorts []uint16
-	// Audited means that the pod accepts plaintext only because its policies are in audit mode, and that this agent
-	// owns the node.
-	Audited bool
+
+	// Policies is read-only, and nil until the pod's record arrives. The pointer changes only with the value.
+	Policies *mesh.Policies
+	Accepted bool // Envoy applies the pod's current AccessPolicies
+	Owner    bool // this agent owns the node
+	Resumed  bool // the pod was already audited when this process started
+	// Plaintext means that enforcing the pod's audited policies could refuse plaintext that it now accepts.
+	Plaintext bool
+}
+
+func (t Target) isAudited() bool {
+	return t.Policies != nil && (t.Policies.Audit != nil || t.Policies.EgressAudit != nil)
 }
 
 // Node describes the pods of a node.
@@ -36,7 +46,7 @@ type Node struct {
 type taps struct {
 	node   Node
 	config func(Target) podtap.Config // Inbound gets no probes, and Lost also gets the failure to open the tap
-	closed func(sandbox.Pod)          // optional
+	closed func(sandbox.Pod)          // optional; not called while another pod of that name has a tap
 
 	open map[tapKey]*tap
 }
@@ -51,32 +61,40 @@ type tap struct {
 	tried       time.Time
 }
 
-// set opens and closes taps. It reports whether one has failed, which a later call retries.
-func (t *taps) set(ctx context.Context, targets []Target) (failed bool) {
+func keyOf(t Target) tapKey { return tapKey{t.Sandbox.Pod, t.Sandbox.NetNS} }
+
+func (t *taps) isOpen(target Target) bool {
+	one := t.open[keyOf(target)]
+	return one != nil && one.IsRunning()
+}
+
+// set opens and closes taps. A later call retries those that have failed.
+func (t *taps) set(ctx context.Context, targets []Target) {
 	next := make(map[tapKey]*tap, len(targets))
 	for _, target := range targets {
-		k := tapKey{target.Sandbox.Pod, target.Sandbox.NetNS}
-		if next[k] = t.open[k]; next[k] == nil || next[k].Tap == nil && time.Since(next[k].tried) >= retry {
-			next[k] = &tap{Tap: t.start(ctx, target), tried: time.Now()}
+		k := keyOf(target)
+		if old := t.open[k]; old != nil && (old.IsRunning() || time.Since(old.tried) < retry) {
+			next[k] = old
+			continue
 		}
-		failed = failed || next[k].Tap == nil
-		delete(t.open, k)
+		opened := t.start(ctx, target)
+		next[k] = &tap{Tap: opened, tried: time.Now()}
 	}
-	t.close()
-	t.open = next
-	return failed
+	t.replace(next)
 }
 
 func (t *taps) start(ctx context.Context, target Target) (opened *podtap.Tap) {
 	c := t.config(target)
+	c.Pod = target.Sandbox.NetNS
 	sources, err := t.node.ProbeSources(target.Sandbox)
-	if err == nil {
-		report := c.Inbound
-		c.Pod, c.Inbound = target.Sandbox.NetNS, func(source netip.Addr, port uint16) {
+	if report := c.Inbound; report != nil {
+		c.Inbound = func(source netip.Addr, port uint16) {
 			if !slices.Contains(target.ProbePorts, port) || !slices.Contains(sources, source) {
 				report(source, port)
 			}
 		}
+	}
+	if err == nil {
 		opened, err = podtap.Open(ctx, c)
 	}
 	if err != nil && !errors.Is(err, netns.ErrGone) {
@@ -85,14 +103,20 @@ func (t *taps) start(ctx context.Context, target Target) (opened *podtap.Tap) {
 	return opened
 }
 
-func (t *taps) close() {
+func (t *taps) close() { t.replace(nil) }
+
+func (t *taps) replace(next map[tapKey]*tap) {
+	names := map[string]bool{}
+	for k := range next {
+		names[k.pod.String()] = true
+	}
 	for k, one := range t.open {
-		if one.Tap != nil {
+		if one.Tap != nil && one != next[k] {
 			one.Close()
 		}
-		if t.closed != nil {
+		if t.closed != nil && !names[k.pod.String()] {
 			t.closed(k.pod)
 		}
 	}
-	t.open = nil
+	t.open = next
 }

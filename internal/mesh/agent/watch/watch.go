@@ -1,5 +1,5 @@
 // Package watch observes the traffic of a node's pods without changing it (ADR 0082). A Watcher records a namespace
-// while "aetherctl policy suggest" reads it, and an Auditor reports the plaintext callers of pods in audit mode.
+// while "aetherctl policy suggest" reads it, and an Auditor records the pods in audit mode (ADR 0092).
 package watch
 
 import (
@@ -29,7 +29,7 @@ const (
 	interval = 2 * time.Second
 )
 
-// Config configures a Watcher. All fields are required.
+// Config configures a Watcher or an Auditor. All fields are required.
 type Config struct {
 	Node
 	// Stream sets the namespaces whose calls Envoy sends to [Watcher.Record].

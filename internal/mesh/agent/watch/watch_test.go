@@ -17,7 +17,9 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/internal/mesh/sockdiag"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/test/framework/must"
@@ -115,11 +117,11 @@ func TestOutsideDestinations(t *testing.T) {
 	n.read(t)
 	tap := n.watches[key{"shop", "test"}].tapConfig(n.target)
 	for _, to := range []string{"10.96.0.1:443", "169.254.20.10:53", "169.254.20.10:80", "192.0.2.1:443", "192.0.2.1:22"} {
-		tap.Outbound(netip.MustParseAddrPort(to))
+		tap.Outbound(podtap.Dial{Connection: sockdiag.Connection{Remote: netip.MustParseAddrPort(to)}, Opening: observe.Opening{Sent: observe.SentTLS}})
 	}
 	tap.Resolved("b.test", netip.MustParseAddr("192.0.2.1"))
 	tap.Resolved("a.test", netip.MustParseAddr("192.0.2.1"))
-	const want = "[{169.254.20.10:80 [] false []} {192.0.2.1:22 [a.test b.test] true []} {192.0.2.1:443 [a.test] false []}]"
+	const want = "[{169.254.20.10:80 [] false [{tls }]} {192.0.2.1:22 [a.test b.test] true [{tls }]} {192.0.2.1:443 [a.test] false [{tls }]}]"
 	if got := fmt.Sprint(n.read(t).Pods[0].Outside); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

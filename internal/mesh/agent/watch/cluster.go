@@ -1,0 +1,53 @@
+package watch
+
+import (
+	"net/netip"
+	"time"
+)
+
+const (
+	dnsPort = 53
+	// clusterAge is how long a cluster relies on its list for the destinations that it has seen before.
+	clusterAge = time.Minute
+)
+
+// addressSet holds results of Config.ClusterAddresses.
+type addressSet map[netip.AddrPort]bool
+
+func (s addressSet) has(to netip.AddrPort) bool {
+	return s[to] || s[netip.AddrPortFrom(to.Addr(), 0)] || to.Port() == dnsPort && to.Addr().IsLinkLocalUnicast()
+}
+
+// cluster tells the destinations inside the cluster from the others. Listing them is costly and an audit lasts for
+// days, so it does that only on demand.
+type cluster struct {
+	list func() []netip.AddrPort
+
+	listed      time.Time
+	now, before addressSet              // a pod can call an endpoint that has just been removed
+	outside     map[netip.AddrPort]bool // the destinations that a list from after their call has lacked
+}
+
+func newCluster(c Config) cluster {
+	return cluster{list: c.ClusterAddresses, outside: map[netip.AddrPort]bool{}}
+}
+
+func (c *cluster) has(to netip.AddrPort) bool { return c.now.has(to) || c.before.has(to) }
+
+// refresh prepares has for a destination that a pod has called at a time.
+func (c *cluster) refresh(to netip.AddrPort, at time.Time) {
+	known := c.has(to) || c.outside[to]
+	if at.Sub(c.listed) > clusterAge || !known && at.After(c.listed) {
+		c.listed = time.Now()
+		c.before, c.now = c.now, addressSet{}
+		for _, a := range c.list() {
+			c.now[a] = true
+		}
+	}
+	if len(c.outside) == maxEntries {
+		clear(c.outside)
+	}
+	if !c.has(to) {
+		c.outside[to] = true
+	}
+}

@@ -1,0 +1,82 @@
+package observe
+
+import (
+	"net/netip"
+	"net/url"
+	"time"
+
+	"aether.io/aether/internal/model/mesh"
+)
+
+// AuditPath is the page of the agent's inspection API that returns an Audit. It takes NamespaceParameter.
+const AuditPath = "/v1/audit"
+
+// AuditQuery returns the path and parameters for a namespace, or for all if it is empty.
+func AuditQuery(namespace string) string {
+	return AuditPath + "?" + url.Values{NamespaceParameter: {namespace}}.Encode()
+}
+
+// Audit is one agent's record of the traffic that the policies in audit mode would deny.
+type Audit struct {
+	Started time.Time    `json:"started"` // when the agent's process started
+	Time    time.Time    `json:"time"`    // of the reading, on the same clock
+	Pods    []AuditedPod `json:"pods"`
+	// Discarded holds, by namespace, the latest deletion of a pod whose record the agent has dropped.
+	Discarded map[string]time.Time `json:"discarded,omitempty"`
+}
+
+// AuditedPod is the record of one pod.
+type AuditedPod struct {
+	Namespace string   `json:"namespace"`
+	Name      string   `json:"name"`
+	UID       string   `json:"uid"`
+	Labels    []string `json:"labels,omitempty"` // key=value; a controller of 0.3.0 sends none
+
+	// Access and Egress mean that this agent now observes all the traffic of that kind of policy.
+	Access  bool      `json:"access,omitempty"`
+	Egress  bool      `json:"egress,omitempty"`
+	Since   time.Time `json:"since,omitzero"`   // when the current policies took effect
+	Edited  bool      `json:"edited,omitempty"` // the record began under other policies
+	Deleted time.Time `json:"deleted,omitzero"`
+
+	Findings []Finding `json:"findings,omitempty"`
+	// Gaps holds the reasons why traffic may be missing, each with the last time at which it applied.
+	Gaps map[string]time.Time `json:"gaps,omitempty"`
+}
+
+// Subject identifies a group of calls that one rule can allow. It has one of Flow, Plaintext and Dial.
+type Subject struct {
+	Flow Flow             `json:"flow,omitzero"`
+	Path mesh.PathPattern `json:"path,omitempty"`
+	Rule string           `json:"rule,omitempty"` // the Deny rule that matched, which keeps its calls apart
+
+	Plaintext Plaintext `json:"plaintext,omitzero"` // without a Source, it stands for many
+	Dial      Dial      `json:"dial,omitzero"`
+
+	// Old means that the request or the outside connection began before the audit could check it.
+	Old bool `json:"old,omitempty"`
+}
+
+// Dial describes connections to a destination outside the cluster.
+type Dial struct {
+	Host string `json:"host"` // a name that was resolved to the dialed address, or else that address
+	Port uint16 `json:"port"`
+	Opening
+}
+
+// Finding holds the calls of a Subject.
+type Finding struct {
+	Subject
+	Count uint64    `json:"count"`
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+	Open  bool      `json:"open,omitempty"` // a stream or connection has not ended
+
+	// Paths and Addresses let edited policies be checked against the calls. More means that they are not all.
+	Paths     []string     `json:"paths,omitempty"`
+	Addresses []netip.Addr `json:"addresses,omitempty"`
+	More      bool         `json:"more,omitempty"`
+	Names     []string     `json:"names,omitempty"` // see mesh.Connection.Resolved
+	// Confirmed means that Envoy has found a request denied under the current policies.
+	Confirmed bool `json:"confirmed,omitempty"`
+}
