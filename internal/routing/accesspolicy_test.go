@@ -180,7 +180,7 @@ func TestEgressPoliciesAddUp(t *testing.T) {
 	apply("c", `{podSelector: {}, mode: Audit, allow: [{cidrs: [0.0.0.0/0, 010.0.0.0/8]}]}`)
 	require(func(w *meshv1.Workload) {
 		w.Egress = &meshv1.Egress{Allow: []*meshv1.Outside{{Host: "192.0.2.0/24"}}}
-		w.EgressAudit = &meshv1.Egress{Allow: []*meshv1.Outside{{Host: "192.0.2.0/24"}, {Host: "api.example.com", Port: 443}}}
+		w.EgressAudit = &meshv1.Egress{Allow: []*meshv1.Outside{{Host: "api.example.com", Port: 443}}}
 	})
 	status := r.statuses[object.Key{Kind: object.EgressPolicy, Namespace: "shop", Name: "c"}].Value.(*configv1.AccessPolicyStatus)
 	if got := status.Conditions[0]; got.Reason != "Invalid" || !strings.Contains(got.Message, "spec.allow[0].cidrs[1]") {

@@ -21,7 +21,7 @@ short-kernel-test: short-kernel-test-6.1 ## e2e stage: run a part of kernel-test
 
 short-kernel-test-%: kernel-programs
 	$(call in-guest,./internal/mesh/capture,TestSharedSetsServeAllPods TestEgressRules TestStrictRefusesPlaintext \
-	  TestPlaintextPorts TestRefusalsAreCounted \
+	  TestPlaintextPorts TestRefusalsAreCounted TestDirectRules TestDirectRulesHoldASYNForItsAnswer \
 	  TestOnlyTheNodesOwnConnectionsAreProbes TestTheReturnPathIsAddedRepairedAndRemoved TestEarlyDemuxIsOffOnlyWhileAnOldKernelNeedsIt \
 	  TestEnvoyMayChooseThePortOfAPlaintextConnection TestDeletionWaitsForPlaintextConnectionsWithAChangedPort)
 	$(call in-guest,./test/component/mesh,TestOnlyStreamsToALostPeerAreClosed)

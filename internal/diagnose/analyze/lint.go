@@ -38,7 +38,7 @@ func (a *analysis) lint() {
 		case *configv1.AccessPolicy:
 			a.lintAccessPolicy(k, o)
 		case *configv1.EgressPolicy:
-			a.lintPodPolicy(k, "reach every destination")
+			a.lintEgressPolicy(k, o)
 		case *trafficv1.TrafficPolicy:
 			a.lintTrafficSettings(k, &o.Spec)
 		}

@@ -1,13 +1,9 @@
 package trace
 
 import (
-	"cmp"
 	"fmt"
 	"net"
 	"slices"
-	"strings"
-
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/mesh"
@@ -16,46 +12,26 @@ import (
 	"aether.io/aether/internal/routing/report"
 )
 
-// outsideCall is a connection to a hostname or an IP address outside the cluster.
-type outsideCall struct {
-	host    string // the name that the client sends, or else the host that it dials
-	address string // the IP address that it dials, if known
-	port    uint32
-	named   bool // the connection carries the hostname, in TLS or HTTP
-}
-
-// allowedBy omits the hostnames for a connection that they cannot match.
-func (c outsideCall) allowedBy(e *mesh.Egress) bool {
-	if e != nil && !c.named {
-		e = &mesh.Egress{Allow: slices.DeleteFunc(slices.Clone(e.Allow), func(d mesh.Outside) bool {
-			_, isRange := d.Range()
-			return strings.HasPrefix(d.Host, "*") || !isRange && slices.Contains(mesh.WebPorts(), uint16(c.port))
-		})}
-	}
-	return e.Allows(c.host, c.port) || c.address != "" && e.Allows(c.address, c.port)
-}
-
 // traceEgress follows a call to an outside host. doubt says why the host may be inside the cluster.
 func (a *attempt) traceEgress(host string, callers []pod, doubt string) {
-	call := outsideCall{host: host, port: a.request.port, named: a.request.protocol != gatewayv1.TCPProtocolType}
-	if net.ParseIP(host) != nil {
-		call.address = host
-	}
-	if sent := cmp.Or(a.Request.Host, a.Request.ServerName); sent != "" && sent != host && net.ParseIP(sent) == nil {
-		call.host = sent
-		a.note("the client sends the name %s, so hostnames of EgressPolicies are compared with that name", sent)
-	}
-	backend := net.JoinHostPort(host, fmt.Sprint(call.port))
+	backend := net.JoinHostPort(host, fmt.Sprint(a.request.port))
 	a.Outcomes = []Outcome{{Percent: 100, Backend: backend, Message: "outside the cluster"}}
 	for _, p := range callers {
-		d, s := Decision{Backend: backend, Egress: true, Port: call.port}, a.policiesOf(object.EgressPolicy, p)
+		call := a.outsideCall(host, p)
+		d, s := Decision{Backend: backend, Egress: true, Port: call.Port}, a.policiesOf(object.EgressPolicy, p)
 		if why := a.exclusion(p); why != "" {
 			d.Ruling = outsideMesh("caller", why, s)
 		} else {
 			sum := podpolicy.SumEgress(s.list)
-			if d.Ruling = a.egressRuling(s.enforced(), sum.Rules, call); sum.Audit != nil {
-				d.withAudit(a.egressRuling(s, sum.Audit, call))
+			d.Ruling = a.egressRuling(s.enforced(), sum.Rules, call)
+			if sum.Audit != nil {
+				d.withAudit(a.egressRuling(s.where(func(p podpolicy.Policy) bool { return p.Audit }), sum.Audit, call))
 			}
+			if d.Verdict == Audited && d.Audit.Verdict == Unknown {
+				d.Verdict = Unknown
+			}
+			a.noteEgress(call, sum.Rules)
+			a.noteEgress(call, sum.Audit)
 			d.Candidates = append(a.invalidCandidates(s, d), a.egressCandidates(s, d, call)...)
 			d.doubt(s.doubt)
 		}
@@ -103,6 +79,9 @@ func (t *tracer) egressRuling(s podPolicies, sum *mesh.Egress, call outsideCall)
 		}
 		return ruling
 	}
+	if why := call.dependsOnDNS(sum); why != "" {
+		return Ruling{Verdict: Unknown, Message: why}
+	}
 	return t.unmatched(s)
 }
 
@@ -119,17 +98,16 @@ func (a *attempt) egressCandidates(s podPolicies, d Decision, call outsideCall) 
 		anyPort := r
 		anyPort.spec.Ports = nil
 		field, message := fieldHostname, "it allows only "+report.Abbreviate(slices.Concat(hostnames, cidrs))
-		switch isAddress, onPort := net.ParseIP(call.host) != nil, len(ports) == 0 || slices.Contains(ports, call.port); {
-		case r.compile().Allows(call.host, call.port):
-			field, message = fieldProtocol, "a wildcard, and any hostname at port 80 or 443, matches only TLS and HTTP; use a tls, https or http URL if the client speaks one of them"
-		case anyPort.compile().Allows(call.host, call.port):
+		switch listed := r.compile().Allows(call.host, call.Port); {
+		case listed && call.Claimed != call.host && call.Sent != mesh.SentOther:
+			message = "the client sends another name; match: Address would allow the call"
+		case listed && mesh.IsAddressPort(call.Port):
+			field, message = fieldProtocol, "at this port, a wildcard needs match: Address"
+		case listed:
+			field, message = fieldProtocol, "without match: Address, a wildcard, and any hostname at port 80 or 443, matches only TLS and HTTP; use a tls, https or http URL if the client speaks one of them"
+		case anyPort.compile().Allows(call.host, call.Port):
 			field, message = fieldPort, "it allows only port "+listPorts(ports)
-		case onPort && isAddress && len(hostnames) > 0 && a.Request.Method == "":
-			field = fieldAddress
-			a.note("the trace does not use DNS: %s is allowed if it is an address of an allowed hostname; trace that hostname to check", call.host)
-		case onPort && call.address == "" && len(cidrs) > 0:
-			a.note("the trace does not use DNS: %s is allowed if its address is in an allowed CIDR; trace that address to check", call.host)
-		case isAddress:
+		case call.Address.IsValid() && call.Claimed == "":
 			field = fieldAddress
 		}
 		list = append(list, a.ruleCandidate(r.policy, r.path, NoMatch, field, message))

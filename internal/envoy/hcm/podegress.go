@@ -20,8 +20,8 @@ import (
 // EgressStatsPrefix is the name prefix of the metrics of EgressPolicies.
 const EgressStatsPrefix = "aether_egress"
 
-// AuditedRoute is the name of the routes for the requests that an EgressPolicy in audit mode would deny. The
-// other routes of an egress scope are named Allowed or Denied.
+// AuditedRoute marks the connections of an audit that 0.3.0 has started. The routes of an egress scope are named
+// Allowed or Denied.
 const AuditedRoute = "audited"
 
 // EgressHostHeader holds the hostname of a request to an outside destination, without port and final dot. It is
@@ -104,13 +104,11 @@ func (p Pod) addEgress(t *telemetry) {
 	t.live.outside = []*statsv3.Config_Tag{tag(TagHost, egressHost), tag(TagPort, egressPort)}
 	switch {
 	case !t.tcp:
-		isRoute := func(name string) string { return "xds.route_name == '" + name + "'" }
-		byRoute := func(entries string) string { return celFormat("{" + entries + "}[xds.route_name]") } // other routes yield no value
-		decision, protocol = byRoute(fmt.Sprintf("'%[1]s': '%[1]s', '%[2]s': '%[2]s'", Allowed, Denied)), "http"
-		t.add("egress_audit", "aether.egress_audit", byRoute(fmt.Sprintf("'%s': '%s'", AuditedRoute, Denied)))
-		t.denied, t.audited = satisfies(&t.packer, isRoute(Denied)), satisfies(&t.packer, isRoute(AuditedRoute))
+		protocol = "http"
+		decision = celFormat(fmt.Sprintf("{'%[1]s': '%[1]s', '%[2]s': '%[2]s'}[xds.route_name]", Allowed, Denied)) // other routes yield no value
+		t.denied = satisfies(&t.packer, "xds.route_name == '"+Denied+"'")
 		t.live.plain = tag(TagPlain, "%UPSTREAM_PROTOCOL%")
-	case p.Audited: // a pooled connection may stay open for the whole audit
+	case p.Audited: // as in 0.3.0, because Envoy drains a chain that changes
 		t.add("egress_audit", "aether.egress_audit", Denied)
 		t.audited, t.live.outside = anyOf(onConnect(true), neverConnected()), append(t.live.outside, tag(TagRoute, AuditedRoute))
 	case p.Decision == Denied:

@@ -23,8 +23,8 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
-// A pod with EgressPolicies has two more listeners, which differ in how long they wait for the client's first
-// bytes. Each destination has its own filter chains, which do not depend on the mode. A change of policies
+// A pod with enforced EgressPolicies has two more listeners, which differ in how long they wait for the client's first
+// bytes. Each destination has its own filter chains. A change of policies
 // therefore changes the matcher, and ends only the connections of a removed destination (ADR 0081).
 
 // The roles of those listeners.
@@ -36,18 +36,12 @@ const (
 const (
 	// webWait lets a slow client, such as a JVM that has just started, send its first bytes to a web port.
 	webWait = 15 * time.Second
-	// otherWait delays each connection whose server speaks first, unless it is to one of the uninspectedPorts.
+	// otherWait delays each connection whose server speaks first, unless it is to one of mesh.AddressPorts.
 	otherWait = 500 * time.Millisecond
 
 	auditedChain   = "audited"
 	dynamicPortKey = "envoy.upstream.dynamic_port"
 )
-
-// uninspectedPorts returns the well-known ports of FTP, SSH, Telnet, SMTP, POP3, IMAP, MySQL and NATS, whose servers
-// speak first, and of Squid, whose requests name another host.
-func uninspectedPorts() []int32 {
-	return []int32{21, 22, 23, 25, 110, 143, 587, 2525, 3128, 3306, 4222}
-}
 
 func (p Pod) egressRoles() []string {
 	if p.Egress == nil {
@@ -69,7 +63,7 @@ func (p Pod) egress(b *builder, role string) *listenerv3.Listener {
 	if role == egressOther {
 		port, wait = mesh.EgressPort, otherWait
 		for _, f := range inspectors {
-			f.FilterDisabled = toPorts(uninspectedPorts())
+			f.FilterDisabled = toPorts(mesh.AddressPorts())
 		}
 	}
 	l := p.listener(role, port)
@@ -80,11 +74,11 @@ func (p Pod) egress(b *builder, role string) *listenerv3.Listener {
 	return l
 }
 
-func toPorts(ports []int32) *listenerv3.ListenerFilterChainMatchPredicate {
+func toPorts(ports []uint16) *listenerv3.ListenerFilterChainMatchPredicate {
 	set := &listenerv3.ListenerFilterChainMatchPredicate_MatchSet{}
 	for _, port := range ports {
 		set.Rules = append(set.Rules, &listenerv3.ListenerFilterChainMatchPredicate{
-			Rule: &listenerv3.ListenerFilterChainMatchPredicate_DestinationPortRange{DestinationPortRange: &typev3.Int32Range{Start: port, End: port + 1}},
+			Rule: &listenerv3.ListenerFilterChainMatchPredicate_DestinationPortRange{DestinationPortRange: &typev3.Int32Range{Start: int32(port), End: int32(port) + 1}},
 		})
 	}
 	return &listenerv3.ListenerFilterChainMatchPredicate{Rule: &listenerv3.ListenerFilterChainMatchPredicate_OrMatch{OrMatch: set}}
@@ -92,7 +86,9 @@ func toPorts(ports []int32) *listenerv3.ListenerFilterChainMatchPredicate {
 
 // served returns the destinations whose connections arrive at the listener.
 func (e egressListener) served(list []mesh.Outside) []mesh.Outside {
-	return slices.DeleteFunc(slices.Clone(list), func(d mesh.Outside) bool { return d.Port != 0 && isWebPort(d.Port) != (e.role == egressWeb) })
+	return slices.DeleteFunc(slices.Clone(list), func(d mesh.Outside) bool {
+		return d.ByAddress || d.Port != 0 && mesh.IsWebPort(d.Port) != (e.role == egressWeb)
+	})
 }
 
 // addressChain names the chain that dials the original address for a destination, and the gate of all its chains.
@@ -101,7 +97,7 @@ func addressChain(d mesh.Outside) string { return fmt.Sprintf("egress/%s/%d", d.
 // nameChain names the chain that dials the SNI.
 func nameChain(d mesh.Outside, f family) string { return addressChain(d) + "/" + f.name }
 
-func auditChain(id string) string { return strings.TrimSuffix(auditedChain+"/"+id, "/") }
+func auditChain(id string) string { return auditedChain + "/" + id }
 
 func (e egressListener) side(decision string) hcm.Pod {
 	side := e.Pod.side(false)
@@ -109,7 +105,7 @@ func (e egressListener) side(decision string) hcm.Pod {
 	return side
 }
 
-// stream returns a chain that passes the bytes of a connection to a cluster. An empty decision audits them.
+// stream returns a chain that passes the bytes of a connection to a cluster. The decision is empty for [Egress.Audits].
 func (e egressListener) stream(name, decision, cluster string, state []*valuev3.FilterStateValue, filters ...*listenerv3.Filter) *listenerv3.FilterChain {
 	proxy := e.b.Filter(tcpProxyFilter, tcpProxy(e.b, e.side(decision), egressOther, cluster))
 	return &listenerv3.FilterChain{Name: name, Filters: slices.Concat([]*listenerv3.Filter{e.setState(e.b, state...)}, filters, []*listenerv3.Filter{proxy})}
@@ -125,18 +121,20 @@ func (e egressListener) chains() []*listenerv3.FilterChain {
 	chains := []*listenerv3.FilterChain{
 		{Name: httpChain, Filters: []*listenerv3.Filter{e.setState(e.b, append(e.routeState(), dialOriginalPort())...), manager}},
 		e.stream(deniedChain, hcm.Denied, noCluster, hcm.EgressState("")),
-		e.stream(auditedChain, "", egressCluster, hcm.EgressState("")),
+	}
+	if len(e.Egress.Audits) > 0 {
+		chains = append(chains, e.stream(auditedChain, "", egressCluster, hcm.EgressState("")))
 	}
 	for _, id := range e.Egress.Audits {
 		chains = append(chains, e.stream(auditChain(id), "", egressCluster, hcm.EgressState(""), e.gate(e.b, egressOther, auditChain(id))))
 	}
 	for _, d := range e.served(slices.Concat(e.Egress.Allow, e.Egress.Former)) {
 		gate, name := e.gate(e.b, egressOther, addressChain(d)), ""
-		if isExactName(d) {
+		if d.IsExactName() {
 			name = d.Host
 		}
 		chains = append(chains, e.stream(addressChain(d), hcm.Allowed, egressCluster, hcm.EgressState(name), gate))
-		if !isName(d) {
+		if !d.IsName() {
 			continue
 		}
 		for _, f := range e.families() {
@@ -155,7 +153,9 @@ func (p Pod) setEgressGates(gates map[string]bool) {
 		return
 	}
 	for _, d := range slices.Concat(p.Egress.Allow, p.Egress.Former) {
-		gates[p.gateKey(addressChain(d))] = true
+		if !d.ByAddress {
+			gates[p.gateKey(addressChain(d))] = true
+		}
 	}
 	for _, id := range p.Egress.Audits {
 		gates[p.gateKey(auditChain(id))] = true
@@ -201,16 +201,12 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 			byAddress = append(byAddress, b.rule(wire.AllOf(atPort, e.isTo(ranges...)), addressChain(d)))
 		}
 	}
-	others := deniedChain
-	if !e.Egress.IsEnforced() {
-		others = auditChain(e.Egress.Audit)
-	}
-	m := matcherList(slices.Concat(rules, []*rule{b.rule(e.isHTTP(), httpChain)}, bySNI, []*rule{b.rule(e.hasSNI(wire.MatcherRegex(`\C+`)), others)}, byAddress)...)
-	m.OnNoMatch = b.UseChain(others)
+	m := matcherList(slices.Concat(rules, []*rule{b.rule(e.isHTTP(), httpChain)}, bySNI, []*rule{b.rule(e.hasSNI(wire.MatcherRegex(`\C+`)), deniedChain)}, byAddress)...)
+	m.OnNoMatch = b.UseChain(deniedChain)
 	return m
 }
 
-// sniRules select the chains of a hostname. Audit mode dials the original address, so that it breaks nothing.
+// sniRules select the chains of a hostname.
 func (e egressListener) sniRules(d mesh.Outside, atPort *predicate) (rules []*rule) {
 	named := wire.AnyOf(e.hasSNI(anyCase(d.Host)), e.hasSNI(anyCase(d.Host+".")))
 	if suffix, wildcard := strings.CutPrefix(d.Host, "*"); wildcard {
@@ -218,9 +214,6 @@ func (e egressListener) sniRules(d mesh.Outside, atPort *predicate) (rules []*ru
 			return e.hasSNI(&matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Suffix{Suffix: text}, IgnoreCase: true})
 		}
 		named = wire.AllOf(wire.AnyOf(endsIn(suffix), endsIn(suffix+".")), e.hasSNI(wire.MatcherRegex(`[-\w]+(\.[-\w]+)*\.?`)))
-	}
-	if !e.Egress.IsEnforced() {
-		return []*rule{e.b.rule(wire.AllOf(atPort, named), addressChain(d))}
 	}
 	for _, f := range e.families() {
 		rules = append(rules, e.b.rule(wire.AllOf(atPort, named, e.isTo(f.addresses)), nameChain(d, f)))

@@ -2,12 +2,9 @@ package mesh
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"net/netip"
 	"reflect"
 	"slices"
-	"strings"
 
 	"aether.io/aether/internal/model/mesh"
 )
@@ -18,15 +15,12 @@ type EgressMode string
 // Values of EgressMode. They are persisted.
 const (
 	EgressEnforced EgressMode = "Enforce"
-	EgressAudited  EgressMode = "Audit"
-	EgressLifted   EgressMode = "Lifted" // no policy is left, and the listeners serve only their open connections
+	EgressAudited  EgressMode = "Audit"  // only in the state that 0.3.0 has stored
+	EgressLifted   EgressMode = "Lifted" // no enforced policy is left, and the listeners serve only their open connections
 )
 
-const (
-	maxAudits = 4
-	// egressBaseSize is the memory of the listeners without destinations, as a number of grants.
-	egressBaseSize = 10
-)
+// egressBaseSize is the memory of the listeners without destinations, as a number of grants.
+const egressBaseSize = 10
 
 // Egress holds the outside destinations of a pod. It is immutable. A pod without it has no egress listeners.
 type Egress struct {
@@ -34,47 +28,41 @@ type Egress struct {
 	Allow []mesh.Outside `json:"allow,omitempty"`
 	// Former holds earlier destinations whose connections may stay, oldest first. They admit no new connection.
 	Former []mesh.Outside `json:"former,omitempty"`
-	// Audits identifies the lists that were audited. Each has a filter chain for the connections that it would
-	// deny, so that enforcing a list ends those, and none that a later list allows.
+	// Audits identifies the filter chains in which 0.3.0 has proxied audited connections. They admit no new connection.
 	Audits []string `json:"audits,omitempty"`
-	// Audit is the member of Audits for new connections. If it is empty, they use a chain that always stays.
+	// Audit is the member of Audits that 0.3.0 used for new connections.
 	Audit string `json:"audit,omitempty"`
 	// Addresses holds the recent addresses of the Names, sorted.
 	Addresses map[string][]netip.Addr `json:"addresses,omitempty"`
+	// Pooled holds addresses that the kernel allows since the last change of policies. An older HTTP connection to one
+	// of them still passes Envoy, which must not deny its requests. Port 0 stands for all ports.
+	Pooled []netip.AddrPort `json:"pooled,omitempty"`
 }
 
 // IsEnforced reports whether the pod may reach only the listed destinations.
 func (e *Egress) IsEnforced() bool { return e != nil && e.Mode == EgressEnforced }
 
-// IsActive reports whether a policy selects the pod.
-func (e *Egress) IsActive() bool { return e != nil && e.Mode != EgressLifted }
-
-// Next returns the state after a change of policies. It returns e itself if nothing changes. Policies only add
-// destinations, so an audit finds nothing while any is enforced.
-func (e *Egress) Next(enforced, audit *mesh.Egress) *Egress {
+// Next returns the state after a change of the enforced policies. It returns e itself if nothing changes.
+func (e *Egress) Next(enforced *mesh.Egress) *Egress {
 	old := cmp.Or(e, &Egress{})
 	next := &Egress{Audits: old.Audits, Addresses: old.Addresses}
 	switch {
 	case enforced != nil:
 		next.Mode, next.Allow = EgressEnforced, enforced.Allow
-		if i := slices.Index(old.Audits, auditID(next.Allow)); i >= 0 {
-			next.Audits = slices.Concat(old.Audits[:i], old.Audits[i+1:])
-		}
-	case audit != nil:
-		next.Mode, next.Allow = EgressAudited, audit.Allow
-		if id := auditID(next.Allow); slices.Contains(old.Audits, id) {
-			next.Audit = id
-		} else if len(old.Audits) < maxAudits {
-			next.Audit, next.Audits = id, append(slices.Clip(old.Audits), id)
+		if !e.IsEnforced() {
+			next.Audits = nil
 		}
 	case e == nil:
 		return nil
 	default:
 		next.Mode, next.Allow = EgressLifted, []mesh.Outside{{Host: "0.0.0.0/0"}, {Host: "::/0"}}
 	}
+	if slices.Equal(next.Allow, old.Allow) {
+		next.Pooled = old.Pooled
+	}
 	for _, d := range slices.Concat(old.Former, old.Allow) {
 		allowed := enforced == nil || slices.ContainsFunc(next.Allow, func(wider mesh.Outside) bool { return covers(wider, d) })
-		if allowed && !slices.Contains(next.Allow, d) {
+		if allowed && !d.ByAddress && !slices.Contains(next.Allow, d) {
 			next.Former = append(next.Former, d)
 		}
 	}
@@ -82,11 +70,6 @@ func (e *Egress) Next(enforced, audit *mesh.Egress) *Egress {
 		return e
 	}
 	return next
-}
-
-func auditID(list []mesh.Outside) string {
-	sum := sha256.Sum256(fmt.Append(nil, list))
-	return fmt.Sprintf("%x", sum[:8])
 }
 
 // covers reports whether wider includes all of d.
@@ -98,23 +81,38 @@ func covers(wider, d mesh.Outside) bool {
 	return wider.Matches(d.Host, d.Port)
 }
 
-func isWebPort(port uint32) bool { return slices.Contains(mesh.WebPorts(), uint16(port)) }
-
-func isName(d mesh.Outside) bool {
-	_, isRange := d.Range()
-	return !isRange
+// Names returns the hostnames whose addresses Envoy needs, because a connection to them may carry no name.
+func (e *Egress) Names() []string {
+	return e.exactNames(func(d mesh.Outside) bool { return !d.ByAddress && !mesh.IsWebPort(d.Port) })
 }
 
-func isExactName(d mesh.Outside) bool { return isName(d) && !strings.HasPrefix(d.Host, "*") }
+// PolledNames returns the hostnames whose addresses Envoy or the kernel needs.
+func (e *Egress) PolledNames() []string {
+	return e.exactNames(func(d mesh.Outside) bool { return d.ByAddress || !mesh.IsWebPort(d.Port) })
+}
 
-// Names returns the hostnames whose addresses Envoy needs, because a connection to them may carry no name.
-func (e *Egress) Names() (names []string) {
+func (e *Egress) exactNames(include func(mesh.Outside) bool) (names []string) {
 	for _, d := range cmp.Or(e, &Egress{}).Allow {
-		if isExactName(d) && !isWebPort(d.Port) {
+		if d.IsExactName() && include(d) {
 			names = append(names, d.Host)
 		}
 	}
 	return slices.Compact(names)
+}
+
+// ByAddress returns the destinations on which only the kernel can decide.
+func (e *Egress) ByAddress() []mesh.Outside {
+	return slices.DeleteFunc(slices.Clone(e.Allow), func(d mesh.Outside) bool { return !d.ByAddress })
+}
+
+// WithPooled returns e with another Pooled. It returns e itself if that is the same.
+func (e *Egress) WithPooled(pooled []netip.AddrPort) *Egress {
+	if slices.Equal(pooled, e.Pooled) {
+		return e
+	}
+	next := *e
+	next.Pooled = pooled
+	return &next
 }
 
 // WithAddresses returns e with other Addresses. It returns e itself if they are the same.
@@ -129,8 +127,11 @@ func (e *Egress) WithAddresses(addresses map[string][]netip.Addr) *Egress {
 
 // chainCount returns the number of filter chains of a destination in a pod with one IP family.
 func chainCount(d mesh.Outside) int {
+	if d.ByAddress {
+		return 0
+	}
 	n := 1
-	if isName(d) {
+	if d.IsName() {
 		n = 2
 	}
 	if d.Port == 0 { // on both listeners
@@ -154,6 +155,9 @@ func (e *Egress) Limit(n int) (limited *Egress, size int) {
 		return list
 	}
 	next.Allow = fitting(e.Allow)
+	if len(next.Allow) < len(e.Allow) {
+		next.Pooled = nil
+	}
 	next.Former = fitting(e.Former)
 	return &next, size
 }

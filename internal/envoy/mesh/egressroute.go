@@ -1,6 +1,8 @@
 package mesh
 
 import (
+	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,15 +37,17 @@ func (p Pod) egressScope() string { return egressOther + "/" + p.Sandbox }
 // egressRoutes decides on each plaintext request. The CIDRs are for the connections that are older than their rule.
 func (p Pod) egressRoutes() *routev3.RouteConfiguration {
 	var byAddress, byName []*routev3.Route
-	for _, d := range p.Egress.Allow {
+	var pooled []mesh.Outside
+	for _, to := range p.Egress.Pooled {
+		pooled = append(pooled, mesh.Outside{Host: netip.PrefixFrom(to.Addr(), to.Addr().BitLen()).String(), Port: uint32(to.Port())})
+	}
+	for _, d := range slices.Concat(pooled, p.Egress.Allow) {
 		r, isRange := d.Range()
 		switch {
 		case isRange && r.Addr().Is6() && !p.hasIPv6():
 		case isRange:
 			byAddress = append(byAddress, allowed(hcm.DefaultRoute(egressCluster), d), allowed(hcm.TunnelRoute(egressCluster), d))
-		case !p.Egress.IsEnforced():
-			byName = append(byName, allowed(hcm.DefaultRoute(egressCluster), d))
-		default:
+		case !d.ByAddress:
 			for _, f := range p.families() {
 				r := allowed(hcm.DefaultRoute(f.cluster(p.Namespace)), d)
 				r.Match.FilterState = append(r.Match.FilterState, hasState(egressFamilyKey, f.marker))
@@ -53,9 +57,8 @@ func (p Pod) egressRoutes() *routev3.RouteConfiguration {
 	}
 	others := []*routev3.Route{hcm.DefaultRoute(egressCluster), hcm.TunnelRoute(egressCluster)}
 	for _, r := range others {
-		if r.Name = hcm.AuditedRoute; p.Egress.IsEnforced() {
-			r.Name, r.Action = hcm.Denied, &routev3.Route_DirectResponse{DirectResponse: &routev3.DirectResponseAction{Status: 403}}
-		}
+		r.Name = hcm.Denied
+		r.Action = &routev3.Route_DirectResponse{DirectResponse: &routev3.DirectResponseAction{Status: 403}}
 	}
 	config := hcm.MeshRoutes(p.egressScope(), append(append(byAddress, byName...), others...)...)
 	config.RequestHeadersToRemove = append(config.RequestHeadersToRemove, hcm.EgressHostHeader)

@@ -96,6 +96,9 @@ func (c *conn) delete() error {
 	if err != nil {
 		return err
 	}
+	if err := c.deleteDirect(); err != nil {
+		return err
+	}
 	return c.deleteReturnPath()
 }
 
@@ -247,6 +250,7 @@ func (c *conn) write(have state, want content) error {
 			return err
 		}
 		c.nft.FlushTable(table()) // deletes only the rules
+		c.changeOutsideChain(have.mode, want.mode)
 		c.addRules(chains(want)...)
 	}
 	// A packet can see one set before a commit and the next set after it. It would miss an element

@@ -18,6 +18,8 @@ const (
 
 	flagSYN, flagACK = 0x02, 0x10
 	flagFIN, flagPSH = 0x01, 0x08
+	flagRST          = 0x04
+	statusConfirmed  = 1 << 3 // IPS_CONFIRMED
 	statusDNAT       = 1 << 5 // IPS_DST_NAT
 )
 
@@ -35,6 +37,10 @@ func ipv6Destination() expr.Any { return networkHeader(24, 16) }
 
 func destinationPort(register uint32) expr.Any {
 	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2}
+}
+
+func sourcePort(register uint32) expr.Any {
+	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Len: 2}
 }
 
 func is(load expr.Any, value []byte) []expr.Any {
@@ -97,4 +103,12 @@ func redirect(port uint16) []expr.Any {
 
 func setConnectionMark(mark uint32) []expr.Any {
 	return []expr.Any{&expr.Immediate{Register: firstWord, Data: native32(mark)}, &expr.Ct{Key: expr.CtKeyMARK, Register: firstWord, SourceRegister: true}}
+}
+
+func hasConnectionMark(mark uint32) []expr.Any {
+	return is(&expr.Ct{Key: expr.CtKeyMARK, Register: firstWord}, native32(mark))
+}
+
+func inDirection(direction byte) []expr.Any {
+	return is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: firstWord}, []byte{direction})
 }

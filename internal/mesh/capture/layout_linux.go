@@ -89,11 +89,11 @@ func chains(want content) []chain {
 	m := want.mode
 	// A pod that calls its own Service may be its own peer.
 	outbound := append(slotRules(m.slot, meta(expr.MetaKeyOIF, native32(loopbackIndex))), outboundRules(want)...)
-	return []chain{
+	return append([]chain{
 		{baseChain("outbound", nftables.ChainTypeNAT, nftables.ChainHookOutput, nftables.ChainPriorityNATDest), outbound},
 		{baseChain("inbound", nftables.ChainTypeFilter, nftables.ChainHookInput, nftables.ChainPriorityFilter), inboundRules(m, want.plaintext)},
 		{baseChain("peers", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, nftables.ChainPriorityNATDest), slotRules(m.slot, nil)},
-	}
+	}, outsideChains(want)...)
 }
 
 // outboundRules match only SYN packets. Connection tracking may first see a connection that is older

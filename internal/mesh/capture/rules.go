@@ -1,7 +1,7 @@
 // Package capture manages the nftables table "inet aether" in one pod's network namespace. The table
 // redirects new connections to mesh destinations to Envoy's loopback listeners, and in strict mode
 // resets new plaintext connections to the pod. With the table comes the return path, which brings the
-// application's replies back to Envoy. No change affects an open connection, except Delete.
+// application's replies back to Envoy. No change affects an open connection, except Delete and [Direct.End].
 //
 // It needs Linux, CAP_SYS_ADMIN and CAP_NET_ADMIN.
 package capture
@@ -36,6 +36,8 @@ type Rules struct {
 	Slot mesh.Slot
 	// Egress applies to new connections that are not captured otherwise, unless they are to the Cluster addresses.
 	Egress Egress
+	// Direct exempts the connections that the pod's [Direct] table allows from EgressCaptured.
+	Direct bool
 }
 
 // Egress is the treatment of TCP connections to destinations outside the cluster.
@@ -144,6 +146,7 @@ type mode struct {
 	strict bool
 	slot   mesh.Slot
 	egress Egress
+	direct bool
 	// shared looks up destinations in the Shared sets, and observed includes the Observed ones.
 	shared, observed bool
 }
@@ -155,6 +158,7 @@ func (r Rules) content() content {
 	} else if r.Observed {
 		c.sets[setHTTP4], c.sets[setHTTP6] = r.Destinations.observed4, r.Destinations.observed6
 	}
+	c.direct = r.Direct && r.Egress == EgressCaptured
 	if r.Egress == EgressOpen {
 		c.sets[setCluster4], c.sets[setCluster6] = nil, nil
 	}
@@ -177,6 +181,7 @@ func (c content) rules() Rules {
 		Plaintext:    c.plaintext,
 		Slot:         c.slot,
 		Egress:       c.egress,
+		Direct:       c.direct,
 		ProbeSources: append(values(c.sets[setProbeSources4], key.ipv4), values(c.sets[setProbeSources6], key.ipv6)...),
 		ProbePorts:   values(c.sets[setProbePorts], key.port),
 	}

@@ -17,6 +17,8 @@ func (m *mode) note(comment string) {
 	m.shared = m.shared || comment == sharedComment
 	m.observed = m.observed || comment == observedComment
 	switch comment {
+	case directComment:
+		m.direct = true
 	case egressCapturedComment:
 		m.egress = EgressCaptured
 	case egressRefusedComment:

@@ -189,6 +189,11 @@ func (t *Table) Delete() error {
 	return nil
 }
 
+// DeleteDirect deletes the namespace's [Direct] table, if it exists.
+func (t *Table) DeleteDirect() error {
+	return t.use("delete the egress table of", (*conn).deleteDirect)
+}
+
 // Close releases the netlink socket and leaves the table in place. A later call connects again.
 func (t *Table) Close() error {
 	c := t.conn

@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// DNSReplies returns the conditions of the rules that copy DNS replies in an input chain. They exclude packets that
+// dnsReplies returns the conditions of the rules that copy DNS replies in an input chain. They exclude packets that
 // the pod has not asked for, and those that it sends to itself.
-func DNSReplies() (rules [][]expr.Any) {
+func dnsReplies() (rules [][]expr.Any) {
 	const reply = 1 // IP_CT_DIR_REPLY
 	isReply := []expr.Any{&expr.Ct{Key: expr.CtKeyDIRECTION, Register: unix.NFT_REG_1}, compare(expr.CmpOpEq, reply)}
 	for _, p := range []byte{protocolUDP, protocolTCP} {

@@ -115,8 +115,12 @@ func message(kind netlink.HeaderType, flags netlink.HeaderFlags, family byte, id
 }
 
 // receive waits for the next batch of packets.
-func (k *kernel) receive() (packets []packet, err error) {
+func (k *kernel) receive() ([]packet, error) {
 	messages, err := k.log.Receive()
+	return loggedPackets(messages), err
+}
+
+func loggedPackets(messages []netlink.Message) (packets []packet) {
 	for _, m := range messages {
 		if m.Header.Type != logPacket || len(m.Data) < 4 {
 			continue
@@ -133,7 +137,7 @@ func (k *kernel) receive() (packets []packet, err error) {
 		}
 		packets = append(packets, p)
 	}
-	return packets, err
+	return packets
 }
 
 func (k *kernel) setDeadline(t time.Time) {

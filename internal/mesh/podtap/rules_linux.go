@@ -44,7 +44,7 @@ func addRules(nft *nftables.Conn, table *nftables.Table, group uint16, c Config)
 	client, server := openingRules()
 	out := chain("outbound", nftables.ChainHookOutput, beforeNAT)
 	out(shortPacket+maxOpeningBytes, client...)
-	in(copyBytes, DNSReplies()...)
+	in(copyBytes, dnsReplies()...)
 	in(shortPacket, server...)
 }
 

@@ -69,11 +69,12 @@ const (
 	ReasonConnectionsExceeded = "MeshConnectionsExceeded"
 	ReasonGrantsExceeded      = "MeshGrantsExceeded"
 	ReasonPortInUse           = "MeshPortInUse"
+	ReasonEgressRedirected    = "MeshEgressRedirected"
 )
 
 // WarningReasons lists those reasons.
 func WarningReasons() []string {
-	return []string{ReasonMemoryExceeded, ReasonConnectionsExceeded, ReasonGrantsExceeded, ReasonPortInUse}
+	return []string{ReasonMemoryExceeded, ReasonConnectionsExceeded, ReasonGrantsExceeded, ReasonPortInUse, ReasonEgressRedirected}
 }
 
 // Ports on which the node's Envoy listens inside the network namespace of each enrolled pod, in Slot 0.

@@ -27,17 +27,19 @@ const databasePort = 3306
 // database returns a namespace that stands in for an outside host whose server speaks first, and then echoes.
 func database(t *testing.T) *netns.Pod {
 	host := netns.New(t, t.TempDir())
-	l := host.Listen(t, fmt.Sprint(":", databasePort))
-	go func() { // returns when l is closed
-		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			go func() {
-				defer conn.Close()
-				_, _ = conn.Write([]byte{1})
-				_, _ = io.Copy(conn, conn)
-			}()
-		}
-	}()
+	go greet(host.Listen(t, fmt.Sprint(":", databasePort)))
 	return host
+}
+
+// greet returns when l is closed.
+func greet(l net.Listener) {
+	for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+		go func() {
+			defer conn.Close()
+			_, _ = conn.Write([]byte{1})
+			_, _ = io.Copy(conn, conn)
+		}()
+	}
 }
 
 func readByte(conn net.Conn) error {
@@ -121,12 +123,12 @@ func TestEgressPolicy(t *testing.T) {
 	apply("client", enforce)
 	stop()
 
-	// Without Envoy, pods reach nothing outside, and a new policy is pending.
+	// Without Envoy, the kernel still decides, and a new policy is pending and denies everything.
 	stop = r.sustain(t, restricted(r.client))
 	r.stopEnvoy()
 	r.awaitHealth(t, health.NotReady, health.EnvoyDisconnected)
 	c.schedule("web", enforce)
-	r.await(t, "a denial", func() error { return errors.Join(r.denied(r.web, good), r.denied(r.client, good)) })
+	r.await(t, "a denial", func() error { return errors.Join(r.denied(r.web, good), r.query(r.client, good)) })
 	must.NoError(t, expect(applied("web"), false))
 
 	// The agent's pod is replaced, and the name has moved.

@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -84,9 +83,9 @@ func allowing(list ...mesh.Outside) *mesh.Egress {
 }
 
 // setPolicies does the agent's job. It returns once the workers have the change.
-func (r *egressRig) setPolicies(enforced, audit *mesh.Egress) {
+func (r *egressRig) setPolicies(enforced *mesh.Egress) {
 	r.t.Helper()
-	e, addresses := r.app.plan.Egress.Next(enforced, audit), map[string][]netip.Addr{}
+	e, addresses := r.app.plan.Egress.Next(enforced), map[string][]netip.Addr{}
 	for _, name := range e.Names() {
 		addresses[name] = []netip.Addr{r.good.IP, r.good.IPv6}
 	}
@@ -167,7 +166,7 @@ func TestEgressHostnames(t *testing.T) {
 	r := newEgressRig(t, plan.Config{Slot: 1})
 	r.setPolicies(allowing(
 		mesh.Outside{Host: "api.good.test"}, mesh.Outside{Host: "*.cdn.good.test", Port: 443}, mesh.Outside{Host: "*.cdn.good.test", Port: 80},
-	), nil)
+	))
 	for family, ips := range map[string][2]netip.Addr{"IPv4": {r.good.IP, r.evil.IP}, "IPv6": {r.good.IPv6, r.evil.IPv6}} {
 		good, evil := ips[0], ips[1]
 		for name, c := range map[string]struct {
@@ -233,9 +232,9 @@ func TestEgressLeavesFromThePod(t *testing.T) {
 	r := newEgressRig(t, plan.Config{})
 	second, l := r.pod("shop", "second"), r.good.Listen(t, ":9000")
 	policy := allowing(mesh.Outside{Host: "*.good.test"})
-	second.plan.Egress = second.plan.Egress.Next(policy, nil)
+	second.plan.Egress = second.plan.Egress.Next(policy)
 	must.NoError(t, r.planner.SetPod(second.plan))
-	r.setPolicies(policy, nil)
+	r.setPolicies(policy)
 	for _, c := range []struct {
 		pod      *pod
 		from, to netip.Addr
@@ -251,23 +250,6 @@ func TestEgressLeavesFromThePod(t *testing.T) {
 	}
 }
 
-func TestEgressAuditPassesATunnelToAProxy(t *testing.T) {
-	r := newEgressRig(t, plan.Config{})
-	l := r.good.Listen(t, ":8888")
-	r.setPolicies(nil, allowing())
-	client := r.app.dial(t, at(r.good.IP, 8888))
-	client.send("CONNECT evil.test:443 HTTP/1.1\r\nHost: evil.test:443\r\n\r\n")
-	proxy := accept(t, l)
-	if got := proxy.head(); !strings.HasPrefix(got, "CONNECT evil.test:443 ") {
-		t.Fatalf("the proxy received %q", got)
-	}
-	proxy.send("HTTP/1.1 200 OK\r\n\r\n")
-	client.head()
-	pingOver(client, proxy)
-	must.NoError(t, errors.Join(client.Close(), proxy.Close()))
-	r.awaitLog("HTTP/1.1 " + r.good.IP.String() + " 8888 <nil> denied")
-}
-
 func TestEgressSizeMatchesEnvoy(t *testing.T) {
 	r := newRig(t, plan.Config{AccessLog: os.DevNull})
 	pods := []*pod{r.pod("shop", "first"), r.pod("shop", "second")}
@@ -278,7 +260,7 @@ func TestEgressSizeMatchesEnvoy(t *testing.T) {
 	for i, p := range pods {
 		r.sync()
 		before := r.heap()
-		p.plan.Egress = p.plan.Egress.Next(allowing(list[:i*len(list)]...), nil)
+		p.plan.Egress = p.plan.Egress.Next(allowing(list[:i*len(list)]...))
 		must.NoError(t, r.planner.SetPod(p.plan))
 		r.sync()
 		_, grants := p.plan.Egress.Limit(math.MaxInt)
@@ -316,7 +298,7 @@ func TestEgressAddresses(t *testing.T) {
 	r.setPolicies(allowing(
 		mesh.Outside{Host: "db.good.test", Port: 3306}, mesh.Outside{Host: "db.good.test", Port: 5432},
 		mesh.Outside{Host: r.evil.IP.String() + "/32", Port: 25}, mesh.Outside{Host: r.evil.IPv6.String() + "/128"},
-	), nil)
+	))
 
 	for _, ip := range []netip.Addr{r.good.IP, r.good.IPv6} {
 		client, server := r.connect(at(ip, 3306), mysql)
@@ -353,7 +335,7 @@ func TestEgressAddresses(t *testing.T) {
 func TestEgressDeliversDataBeforeAnEarlyClose(t *testing.T) {
 	r := newEgressRig(t, plan.Config{})
 	l := r.good.Listen(t, ":2003")
-	r.setPolicies(allowing(mesh.Outside{Host: "db.good.test", Port: 2003}), nil)
+	r.setPolicies(allowing(mesh.Outside{Host: "db.good.test", Port: 2003}))
 	const line = "cart.items 7\n"
 	for _, ip := range slices.Repeat([]netip.Addr{r.good.IP, r.good.IPv6}, 2) {
 		client := r.app.dial(t, at(ip, 2003))
@@ -369,7 +351,6 @@ func TestEgressTelemetry(t *testing.T) {
 	r := newEgressRig(t, plan.Config{})
 	policy := allowing(mesh.Outside{Host: "api.good.test"})
 	mysql, evil := r.good.Listen(t, ":3306"), r.evil.IP.String()
-	r.setPolicies(nil, policy)
 	calls := func(want string) {
 		t.Helper()
 		got := []string{
@@ -384,16 +365,7 @@ func TestEgressTelemetry(t *testing.T) {
 	live := livestats.New(r.plane.Client, slog.New(slog.DiscardHandler))
 	_, err := live.Read(t.Context())
 	must.NoError(t, err)
-	calls("evil evil evil evil evil evil")
-	r.connect(at(r.evil.IP, 22), r.evil.Listen(t, ":22")) // stays open
-	audited := []string{
-		"tcp evil.test 443 <nil> denied", "HTTP/1.1 evil.test 80 <nil> denied", "tcp " + evil + " 22 <nil> denied",
-		"tcp " + evil + " 443 <nil> denied", "HTTP/1.1 " + evil + " 80 <nil> denied",
-	}
-	r.awaitLog(audited...) // access logs are off
-	r.awaitMetric("aether_egress", egressCount("audited", "evil.test", 443, "tcp", 1), egressCount("audited", "evil.test", 80, "http", 1), egressCount("audited", evil, 22, "tcp", 1))
-
-	r.setPolicies(policy, nil)
+	r.setPolicies(policy)
 	r.setTelemetry(&meshv1.Telemetry{Namespace: "shop", AccessLogsEnabled: true, AccessLogSuccessSampleRate: 100, EmitStatsPod: true})
 	client, server := r.connect(at(r.good.IP, 3306), mysql)
 	calls("good good closed 403 closed 403")
@@ -412,7 +384,7 @@ func TestEgressTelemetry(t *testing.T) {
 		}
 		for _, want := range []string{
 			"api.good.test:443 false", "api.good.test:80 false", "api.good.test:3306 false", "evil.test:443 true", "evil.test:80 true",
-			"evil.test:443 tcp=true audited=true 1", "evil.test:80 tcp=false audited=true 1", "evil.test:443 tcp=true audited=false 1", "evil.test:80 tcp=false audited=false 1",
+			"evil.test:443 tcp=true audited=false 1", "evil.test:80 tcp=false audited=false 1",
 		} {
 			if !got["shop/app "+want] {
 				return fmt.Errorf("want %s in %v", want, got)
@@ -422,10 +394,10 @@ func TestEgressTelemetry(t *testing.T) {
 	})
 	must.NoError(t, client.Close())
 	must.NoError(t, server.Close())
-	r.awaitLog(append(audited,
+	r.awaitLog(
 		"tcp api.good.test 443 allowed <nil>", "HTTP/1.1 api.good.test 80 allowed <nil>", "tcp api.good.test 3306 allowed <nil>",
 		"tcp evil.test 443 denied <nil>", "HTTP/1.1 evil.test 80 denied <nil>", "tcp "+evil+" 443 denied <nil>", "HTTP/1.1 "+evil+" 80 denied <nil>",
-	)...)
+	)
 	r.awaitMetric("aether_egress", egressCount("denied", "evil.test", 443, "tcp", 1), egressCount("denied", "evil.test", 80, "http", 1), egressCount("denied", evil, 443, "tcp", 1))
 	r.awaitMetric("aether_pod", `envoy_aether_pod_requests_total{code="200",source_namespace="shop",source_pod="app",destination_host="api.good.test",destination_port="80",cluster="aether-egress/shop/ipv4"} 1`)
 }
@@ -453,7 +425,7 @@ func TestEgressEdits(t *testing.T) {
 		must.NoError(t, err)
 		return s
 	}
-	r.setPolicies(nil, allowing())
+	r.setPolicies(allowing(api, db, mesh.Outside{Host: "api.good.test", Port: 80}))
 	early, plain := dialAPI(), r.app.dial(t, at(r.good.IP, 80))
 	open := []stream{early, plain}
 	stillOpen := func(when string) {
@@ -464,23 +436,23 @@ func TestEgressEdits(t *testing.T) {
 			}
 		}
 	}
-	stillOpen("in audit mode")
+	ask(plain, api.Host)
 
-	r.setPolicies(nil, allowing(api, db, web))
+	r.setPolicies(allowing(api, db, web, mesh.Outside{Host: "0.0.0.0/0", Port: 22}))
 	open = append(open, dialAPI())
 	dbClient, dbServer := r.connect(at(r.good.IP, 3306), mysql)
-	audited, _ := r.connect(at(r.evil.IP, 22), ssh)
-	r.setPolicies(allowing(api, db, web), nil)
-	cut(audited)
+	removed, _ := r.connect(at(r.evil.IP, 22), ssh)
+	r.setPolicies(allowing(api, db, web))
+	cut(removed)
 	open = append(open, dialAPI())
-	stillOpen("after the audit")
+	stillOpen("without another destination")
 	pingOver(dbClient, dbServer)
 
-	r.setPolicies(allowing(mesh.Outside{Host: "*.good.test", Port: 443}, web), nil)
+	r.setPolicies(allowing(mesh.Outside{Host: "*.good.test", Port: 443}, web))
 	cut(dbClient)
 	stillOpen("with a wider destination")
 
-	r.setPolicies(nil, nil)
+	r.setPolicies(nil)
 	stillOpen("without a policy")
 	if got := r.overTLS(at(r.evil.IP, 443), "evil.test"); got != "evil" {
 		t.Errorf("without a policy, a new connection gives %s", got)

@@ -138,7 +138,7 @@ func (r *rig) sync() {
 		wait.For(r.t, "the pod has its listeners", func() error {
 			return p.CheckListeners(r.slot.Port(mesh.TCPPort), r.slot.Port(mesh.PodPort), r.slot.Port(mesh.InboundPort))
 		})
-		if rules.Egress = capture.EgressOpen; p.plan.Egress.IsActive() {
+		if rules.Egress = capture.EgressOpen; p.plan.Egress.IsEnforced() {
 			wait.For(r.t, "the pod has its egress listeners", func() error { return p.CheckListeners(r.slot.EgressPorts()...) })
 			rules.Egress = capture.EgressCaptured
 		}

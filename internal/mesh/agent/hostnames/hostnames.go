@@ -1,5 +1,5 @@
-// Package hostnames keeps the recent addresses of the hostnames in EgressPolicies. Envoy needs them for the
-// connections that carry no name, such as those to a database.
+// Package hostnames keeps the recent addresses of the hostnames in EgressPolicies. Envoy and the kernel need them
+// for the connections that carry no name, such as those to a database.
 package hostnames
 
 import (

@@ -94,15 +94,15 @@ type Rules struct {
 
 // Egress is the state of a pod's EgressPolicies.
 type Egress struct {
-	Selected, Enforced bool // by any policy, and by one that is not in audit mode
-	Listening          bool // Envoy has accepted the listeners for them, and their sockets exist
-	Failed             bool // Envoy is not running, or has rejected those listeners
+	Enforced  bool // a policy that is not in audit mode selects the pod
+	Listening bool // Envoy has accepted the listeners for them, and their sockets exist
+	Failed    bool // Envoy is not running, or has rejected those listeners
 }
 
 // rule leaves a running pod alone while Envoy starts to listen, so that no allowed connection fails.
 func (e Egress) rule() capture.Egress {
 	switch {
-	case e.Selected && e.Listening:
+	case e.Enforced && e.Listening:
 		return capture.EgressCaptured
 	case e.Enforced && e.Failed:
 		return capture.EgressRefused
@@ -111,7 +111,7 @@ func (e Egress) rule() capture.Egress {
 }
 
 // isReady reports whether the pod needs no further listeners.
-func (e Egress) isReady() bool { return !e.Selected || e.Listening }
+func (e Egress) isReady() bool { return !e.Enforced || e.Listening }
 
 // Condition is a pod's Meshed condition. The zero value means that it has none.
 type Condition struct {

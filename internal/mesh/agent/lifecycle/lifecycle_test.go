@@ -85,16 +85,16 @@ func TestLifecycle(t *testing.T) {
 			{change: applied(strict), phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "condition"},
 			{change: func(f *Facts) { f.Condition = enrolled }, phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled, waiting: "-"},
 		}},
-		"a new pod waits for its egress listeners": {Added(start), withEgress(ready, Egress{Selected: true, Enforced: true}), []step{
+		"a new pod waits for its egress listeners": {Added(start), withEgress(ready, Egress{Enforced: true}), []step{
 			{phase: Starting, listeners: AllListeners},
 			{change: listen, phase: Starting, listeners: AllListeners, waiting: "Envoy"},
 			{change: func(f *Facts) { f.Egress.Listening = true }, phase: Capturing, listeners: AllListeners, rules: egress(capture.EgressCaptured)},
 		}},
-		"only an enforced EgressPolicy refuses connections without Envoy": {settled, withEgress(inMesh, Egress{Selected: true, Failed: true}), []step{
+		"only an enforced EgressPolicy refuses connections without Envoy": {settled, withEgress(inMesh, Egress{Failed: true}), []step{
 			{phase: Enrolled, listeners: AllListeners, rules: strict, condition: ReasonEnrolled},
 			{change: func(f *Facts) { f.Egress.Enforced = true }, phase: Enrolled, listeners: AllListeners, rules: egress(capture.EgressRefused), condition: ReasonEnrolled},
 		}},
-		"a blocked pod reaches nothing outside": {settled, withEgress(inMesh, Egress{Selected: true, Enforced: true, Listening: true}), []step{
+		"a blocked pod reaches nothing outside": {settled, withEgress(inMesh, Egress{Enforced: true, Listening: true}), []step{
 			{change: reject, phase: Blocked, rules: egress(capture.EgressRefused)},
 		}},
 		"a pod with its own network stack leaves, and keeps its sandbox": {settled, inMesh, []step{

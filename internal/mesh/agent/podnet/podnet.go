@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"aether.io/aether/internal/mesh/agent/direct"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/netns"
@@ -37,6 +38,7 @@ const (
 type Config struct {
 	Sandbox sandbox.Sandbox
 	Store   sandbox.Store
+	Direct  direct.Agent
 	Node
 	Slot mesh.Slot
 	Gate *Gate
@@ -70,6 +72,8 @@ type Spec struct {
 type EgressSpec struct {
 	Present                   bool // Envoy may listen on their ports. Otherwise the application may.
 	AwaitListeners, AwaitIdle bool // like those of the Spec
+
+	Direct direct.Spec // without Listed, the pod needs no Tracker
 }
 
 // Status is the observed state of a sandbox.
@@ -90,6 +94,8 @@ type Status struct {
 type Worker struct {
 	c    Config
 	wake run.Signal
+
+	tracking tracking
 
 	mu       sync.Mutex // guards the fields below
 	spec     Spec
@@ -174,7 +180,7 @@ func (w *Worker) Check() error {
 func (w *Worker) Run(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	_ = run.Loop(ctx, w.wake, func(context.Context) time.Time { // fails only when ctx is done
+	_ = run.Loop(ctx, w.wake, func(ctx context.Context) time.Time { // fails only when ctx is done
 		w.mu.Lock()
 		spec, status, released := w.spec, w.status, w.released
 		w.mu.Unlock()
@@ -182,8 +188,10 @@ func (w *Worker) Run(ctx context.Context) {
 			stop()
 			return time.Time{}
 		}
+		w.track(ctx, spec)
 		return w.step(spec, status)
 	})
+	w.track(ctx, Spec{})
 	w.io.Lock()
 	defer w.io.Unlock()
 	w.mu.Lock()
@@ -342,9 +350,11 @@ func (w *Worker) write(spec Spec, repair bool) error {
 	if spec.Rules.Capture {
 		rules.Destinations, rules.Shared, rules.Observed = *spec.Destinations, w.c.Shared, spec.Observed
 	}
+	rules.Direct = w.prepareDirect(spec)
 	if err := w.table.Apply(rules); err != nil {
 		return err
 	}
+	w.finishDirect(spec)
 	if repair && previous != nil {
 		differed, err := w.table.Repair(rules)
 		if err != nil {

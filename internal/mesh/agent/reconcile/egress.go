@@ -24,6 +24,7 @@ const addressInterval, addressBurst = time.Minute, 4
 
 // egressProgress tracks the delivery of a pod's EgressPolicies to Envoy.
 type egressProgress struct {
+	audit    *mesh.Egress      // the policies in audit mode, which Envoy does not get
 	resolved *envoymesh.Egress // the latest state whose names have all been looked up
 	admitted *envoymesh.Egress // the part of it that fits the namespace's quota
 	sent     *envoymesh.Egress // the admitted state in the update with serial
@@ -35,7 +36,8 @@ type egressProgress struct {
 // setEgress takes a pod's EgressPolicies from its record.
 func (r *Reconciler) setEgress(p *pod, w *meshv1.Workload, next mesh.Policies) {
 	log := r.c.Log.With(logkey.Namespace, p.Namespace, logkey.Pod, p.Name)
-	lifts := p.Egress.IsActive() && next.Egress == nil && w.GetExclusion() == ""
+	p.egress.audit = next.EgressAudit
+	lifts := p.Egress.IsEnforced() && next.Egress == nil && w.GetExclusion() == ""
 	switch {
 	case lifts && w.GetEgressUnavailable():
 		log.Warn("the EgressPolicy CRD is not available, so the pod keeps its last known policies; install the CRD")
@@ -43,20 +45,23 @@ func (r *Reconciler) setEgress(p *pod, w *meshv1.Workload, next mesh.Policies) {
 	case lifts && !w.GetKnowsRules():
 		log.Warn("the controller is too old for EgressPolicies, so the pod keeps its last known policies")
 		return
-	case lifts && p.Egress.IsEnforced():
+	case lifts:
 		log.Info("no EgressPolicy restricts the pod any more")
 	}
-	p.Egress = p.Egress.Next(next.Egress, next.EgressAudit)
+	if e := p.Egress.Next(next.Egress); e != p.Egress {
+		p.Egress = e
+		p.notePooled()
+	}
 }
 
 // observeEgress updates what is known about the egress listeners of a pod with a sandbox.
 func (r *Reconciler) observeEgress(p *pod, status podnet.Status) lifecycle.Egress {
-	if !p.Egress.IsActive() && (status.EgressIdle || !p.EgressListening) { // the listeners have no connection left
+	if !p.Egress.IsEnforced() && (status.EgressIdle || !p.EgressListening) { // the listeners have no connection left
 		p.Egress = nil
 	}
 	p.EgressListening = p.Egress != nil && (p.EgressListening || status.EgressListening)
-	e := lifecycle.Egress{Selected: p.Egress.IsActive(), Enforced: p.Egress.IsEnforced(), Listening: p.EgressListening}
-	if e.Selected && !e.Listening {
+	e := lifecycle.Egress{Enforced: p.Egress.IsEnforced(), Listening: p.EgressListening}
+	if e.Enforced && !e.Listening {
 		rejection := r.sender.Rejection(r.planner.EgressNeeds(p.SandboxID))
 		e.Failed = rejection != "" || p.planError != "" || r.stalled() != "" || p.EgressFailed
 		if strings.Contains(rejection, "Address already in use") {
@@ -73,7 +78,7 @@ func (r *Reconciler) observeEgress(p *pod, status podnet.Status) lifecycle.Egres
 func (r *Reconciler) resolveEgress(ctx context.Context, now time.Time) time.Time {
 	wanted, inUse := map[string][]netip.Addr{}, false
 	for _, p := range r.pods {
-		for _, name := range p.Egress.Names() {
+		for _, name := range p.Egress.PolledNames() {
 			if len(wanted[name]) == 0 {
 				wanted[name] = p.Egress.Addresses[name]
 			}
@@ -95,10 +100,14 @@ func (r *Reconciler) addAddresses(p *pod, now time.Time) (again time.Time) {
 		e.resolved = nil
 		return time.Time{}
 	}
+	p.expirePooled()
 	addresses, complete := map[string][]netip.Addr{}, true
+	for _, name := range p.Egress.PolledNames() {
+		_, ready := r.hostnames.Addresses(name)
+		complete = complete && ready
+	}
 	for _, name := range p.Egress.Names() {
-		found, ready := r.hostnames.Addresses(name)
-		addresses[name], complete = found, complete && ready
+		addresses[name], _ = r.hostnames.Addresses(name)
 	}
 	next := p.Egress.WithAddresses(addresses)
 	if e.resolved == p.Egress && next != p.Egress { // only addresses have changed
@@ -120,7 +129,7 @@ func (r *Reconciler) admitEgress(pods []*pod, free map[string]int) {
 		e := p.egress.resolved
 		if e != nil && r.c.MaxGrants > 0 && p.want.Listeners != lifecycle.NoListeners {
 			limited, size := e.Limit(free[p.Namespace])
-			if free[p.Namespace] = max(0, free[p.Namespace]-size); e.IsActive() && len(limited.Allow) < len(e.Allow) {
+			if free[p.Namespace] = max(0, free[p.Namespace]-size); e.IsEnforced() && len(limited.Allow) < len(e.Allow) {
 				r.c.Warn(p.ref(), mesh.ReasonGrantsExceeded, fmt.Sprintf("the pod applies only %d of the %d destinations of its EgressPolicies, because the policies of the pods of namespace %s "+
 					"on this node exceed the size of %d grants; use wildcards or CIDRs, or raise the Helm value mesh.agent.envoy.resources.limits.memory", len(limited.Allow), len(e.Allow), p.Namespace, r.c.MaxGrants))
 			}
@@ -132,24 +141,24 @@ func (r *Reconciler) admitEgress(pods []*pod, free map[string]int) {
 	}
 }
 
-// egressSpec returns what the pod's worker must find out about the egress listeners.
+// egressSpec returns what the pod's worker must do for its EgressPolicies.
 func (r *Reconciler) egressSpec(p *pod) podnet.EgressSpec {
 	if p.Egress == nil {
-		return podnet.EgressSpec{}
+		return podnet.EgressSpec{Direct: r.directSpec(p)}
 	}
 	released := p.facts.Rules != nil && p.facts.Rules.Egress == capture.EgressOpen
 	return podnet.EgressSpec{
-		Present: true, AwaitIdle: !p.Egress.IsActive() && released,
+		Direct: r.directSpec(p), Present: true, AwaitIdle: !p.Egress.IsEnforced() && released,
 		AwaitListeners: !p.EgressListening && p.egress.admitted != nil && r.loaded && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
 	}
 }
 
 // appliesEgress reports whether the pod's rules and Envoy apply exactly its EgressPolicies. Call it with [Reconciler.hasAccess].
 func (r *Reconciler) appliesEgress(p *pod) bool {
-	if !p.Egress.IsActive() {
-		return true
+	if !p.Egress.IsEnforced() {
+		return p.egress.audit == nil || r.onlyObserves(p)
 	}
 	e := p.egress
 	return p.facts.Rules != nil && p.facts.Rules.Egress == capture.EgressCaptured && e.resolved == p.Egress && e.admitted != nil &&
-		slices.Equal(e.admitted.Allow, p.Egress.Allow) && e.sent == e.admitted && e.serial <= r.sender.Answered()
+		slices.Equal(e.admitted.Allow, p.Egress.Allow) && e.sent == e.admitted && e.serial <= r.sender.Answered() && r.appliesDirect(p)
 }

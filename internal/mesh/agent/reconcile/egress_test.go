@@ -23,7 +23,7 @@ func TestDestinationsCountTowardTheQuota(t *testing.T) {
 	for i, name := range []string{"old", "middle", "new"} {
 		p := r.pod(name, time.Unix(int64(i), 0))
 		p.Namespace, p.Name, p.want.Listeners = "shop", name, lifecycle.AllListeners
-		p.egress.resolved = p.Egress.Next(policy, nil)
+		p.egress.resolved = p.Egress.Next(policy)
 	}
 	r.admitGrants()
 	for name, want := range map[string]int{"old": 3, "middle": 2, "new": 0} {
@@ -48,7 +48,7 @@ func TestRotatingAddressesRarelyUpdateAPod(t *testing.T) {
 			},
 		})}
 		p := r.pod("app", time.Now())
-		p.Egress = p.Egress.Next(&mesh.Egress{Allow: []mesh.Outside{{Host: "db.test"}}}, nil)
+		p.Egress = p.Egress.Next(&mesh.Egress{Allow: []mesh.Outside{{Host: "db.test"}}})
 		if r.resolveEgress(t.Context(), time.Now()); p.egress.resolved != nil {
 			t.Error("the policy applies before its hostname has been looked up")
 		}

@@ -135,7 +135,7 @@ func (r *Reconciler) attach(ctx context.Context, b sandbox.Sandbox, state lifecy
 	p.Namespace, p.Name = b.Pod.Namespace, b.Pod.Name
 	worker := podnet.New(podnet.Config{
 		Sandbox: b, Store: r.c.Sandboxes, Node: r.c.Pods, Slot: r.c.Plan.Slot, Gate: &r.role.gate, Wake: r.c.Wake.Send,
-		Log: r.c.Log.With(logkey.Namespace, p.Namespace, logkey.Pod, p.Name),
+		Log: r.c.Log.With(logkey.Namespace, p.Namespace, logkey.Pod, p.Name), Direct: r.directAgent(p),
 	})
 	p.worker = worker
 	r.tasks.Go(func() { worker.Run(ctx) })

@@ -64,7 +64,11 @@ func (r *Reconciler) load() map[string]progress {
 		r.c.Log.Warn("discarded the damaged state of the pods", logkey.Path, r.c.StateFile, logkey.Error, err)
 		return nil
 	}
-	for _, s := range saved {
+	for uid, s := range saved {
+		if !s.Egress.IsEnforced() { // 0.3.0 also proxied the connections of an audit
+			s.Egress = s.Egress.Next(nil)
+			saved[uid] = s
+		}
 		if a := s.Access; a.IsRestricted() && a.Rules == nil { // 0.2.0 stored only the grants
 			a.Rules = &mesh.Rules{}
 			for _, g := range a.Grants {
