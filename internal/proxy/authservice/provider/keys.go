@@ -24,11 +24,12 @@ type Keys struct {
 	client   *Client
 	provider auth.Provider
 	local    *keySet // nil if the keys are fetched
+	pod      *pod    // nil in a gateway
 }
 
 // Keys returns the keys of a provider. It does no I/O.
 func (c *Client) Keys(p auth.Provider) (keys *Keys, err error) {
-	keys = &Keys{client: c, provider: p}
+	keys = &Keys{client: c, provider: p, pod: c.pod}
 	if p.Keys.Local != "" {
 		keys.local, err = parseKeys([]byte(p.Keys.Local))
 	}
@@ -75,9 +76,9 @@ func (k *Keys) VerifySignature(ctx context.Context, token string) ([]byte, error
 }
 
 func (k *Keys) verify(set *keySet, t signedToken) ([]byte, error) {
-	if pod := k.client.pod; pod != nil {
-		pod.verifying.Lock()
-		defer pod.verifying.Unlock()
+	if k.pod != nil {
+		k.pod.verifying.Lock()
+		defer k.pod.verifying.Unlock()
 	}
 	return set.verify(t)
 }
