@@ -41,6 +41,7 @@ func (a *analysis) lintAccessPolicy(k object.Key, o *configv1.AccessPolicy) {
 	if !effective {
 		return
 	}
+	a.lintCheckServers(k, p, o.Spec)
 	services := a.servicesSelectedBy(k.Namespace, p)
 	for i, r := range o.Spec.Allow {
 		a.lintAccessRule(k, fmt.Sprintf("spec.allow[%d]", i), configv1.AccessPolicyRule{Action: configv1.AccessAllow, From: r.From, Ports: r.Ports}, services)
@@ -65,7 +66,7 @@ func (a *analysis) lintAccessRule(k object.Key, path string, rule configv1.Acces
 		if service, target := forwardedElsewhere(services, port); service != "" && !slices.Contains(rule.Ports, target) {
 			a.report(k, code.AccessServicePort, field, "Service %s forwards port %d to the pods' port %d; list that port", service, port, target)
 		}
-		if len(rule.HTTP)+len(rule.GRPC) > 0 {
+		if readsRequests(rule) {
 			a.lintRequestPort(k, field, port, services)
 		}
 	}
