@@ -46,7 +46,7 @@ func TestAdmissionOfPaths(t *testing.T) {
 			t.Errorf("an agent rejects %q", path)
 		}
 	}
-	for _, path := range []string{"", "a", "/a*", "/*/a", "/a//b", "/{a}.json", "/a?b", "/a b", "/a%", "/a%00", "/a/../b", "/users/:id"} {
+	for _, path := range []string{"", "a", "/a*", "/*/a", "/a//b", "/{a}.json/b", "/a?b", "/a b", "/a%", "/a%00", "/a/../b", "/users/:id"} {
 		expectAdmission(t, "AccessPolicy", rule(path), "paths[0]")
 	}
 }

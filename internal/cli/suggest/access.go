@@ -94,7 +94,7 @@ func grantsOf(calls []observe.Call, trustDomain string, n notes) grants {
 		switch c.Kind {
 		case observe.HTTP:
 			gs.at(g).http[c.Method] = append(gs.at(g).http[c.Method], c.Paths...)
-			if slices.ContainsFunc(c.Paths, func(p mesh.PathPattern) bool { return strings.HasSuffix(string(p), "/*") }) {
+			if slices.ContainsFunc(c.Paths, isFallback) {
 				n.add("%s sent paths to port %d that only a pattern with a final /* matches, such as a path with an empty segment.", g.caller, c.Port)
 			}
 		case observe.GRPC:
@@ -120,6 +120,11 @@ func grantsOf(calls []observe.Call, trustDomain string, n notes) grants {
 		r.all = r.all || streams[g.port]
 	}
 	return gs
+}
+
+// isFallback reports whether a pattern ends with /* only because no narrower one matches.
+func isFallback(p mesh.PathPattern) bool {
+	return strings.HasSuffix(string(p), "/*") && !strings.HasSuffix(string(p), observe.NextAssets)
 }
 
 // wideningStep allows more in order to need fewer rules.

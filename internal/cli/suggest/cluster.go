@@ -22,11 +22,15 @@ type Cluster struct {
 	pods          map[netip.Addr]string      // namespace/name; empty if a lookup has found no pod
 	accounts      map[caller]map[string]bool // the workloads that run as a ServiceAccount
 	externalNames map[string]string          // the targets of ExternalName Services, by name.namespace
+	services      map[netip.Addr]string      // namespace/name, by cluster IP
 }
 
 // NewCluster returns a Cluster without pods and Services.
 func NewCluster(settings remote.Settings) *Cluster {
-	return &Cluster{settings: settings, pods: map[netip.Addr]string{}, accounts: map[caller]map[string]bool{}, externalNames: map[string]string{}}
+	return &Cluster{
+		settings: settings, pods: map[netip.Addr]string{}, accounts: map[caller]map[string]bool{},
+		externalNames: map[string]string{}, services: map[netip.Addr]string{},
+	}
 }
 
 // Read adds the pods and Services of all namespaces, or else those of one. They only refine the rules, whose notes
@@ -63,8 +67,13 @@ func (c *Cluster) AddPod(pod *corev1.Pod) {
 	c.accounts[account][workloadName(pod)] = true
 }
 
-// AddService records the target of an ExternalName Service.
+// AddService records the cluster IPs of a Service, or its external name.
 func (c *Cluster) AddService(s *corev1.Service) {
+	for _, address := range s.Spec.ClusterIPs {
+		if ip, err := netip.ParseAddr(address); err == nil {
+			c.services[ip] = s.Namespace + "/" + s.Name
+		}
+	}
 	target := strings.TrimSuffix(s.Spec.ExternalName, ".")
 	if s.Spec.Type == corev1.ServiceTypeExternalName && isHostname(target) {
 		c.externalNames[s.Name+"."+s.Namespace] = target

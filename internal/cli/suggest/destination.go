@@ -7,6 +7,7 @@ import (
 
 	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/report"
 )
 
@@ -40,6 +41,9 @@ func (c *Cluster) destinations(seen []observe.Outside, h hints, n notes) (d dest
 			n.add("Left out: %s, which the enforced EgressPolicies do not list.", strings.Join(append([]string{o.Address.String()}, o.Names...), " "))
 		case c.isWatchedPod(ip):
 			pods = append(pods, c.pods[ip])
+		case c.services[ip] != "":
+			d.list = append(d.list, destination{address: o.Address})
+			n.add("%s is the cluster IP of Service %s, so the rule allows any endpoint that it gets. With checkServiceEndpoints, you can list the endpoints instead.", ip, c.services[ip])
 		case len(resolved[ip])+len(h.found[ip]) > 0:
 			o.Names = c.hostnames(ip, resolved[ip], h.found[ip], n)
 			named = append(named, o)
@@ -52,8 +56,11 @@ func (c *Cluster) destinations(seen []observe.Outside, h hints, n notes) (d dest
 			n.add("%s is listed by address, because it is link-local or the pod's spec sets it.", ip)
 		default:
 			d.list = append(d.list, destination{address: o.Address})
+			for _, name := range serverNames(o) { // its addresses may rotate
+				d.list = append(d.list, destination{address: o.Address, name: name})
+			}
 			d.unnamed = append(d.unnamed, o.Address)
-			n.add("No hostname is known for %s. If the application dials one, list that with match: Address instead, or a failover will be denied.", c.Describe(ip))
+			n.add("No DNS answer named %s. If the application dials a hostname, list that with match: Address instead, or a failover will be denied.", c.Describe(ip))
 		}
 	}
 	d.list = append(d.list, namedDestinations(named, n)...)
@@ -89,28 +96,27 @@ func namedDestinations(seen []observe.Outside, n notes) (list []destination) {
 		name string
 		port uint16
 	}
-	known, unknown, obstacles := map[site]bool{}, map[site]bool{}, map[site]string{}
+	// A connection whose start was not seen is taken to be like the others to its site.
+	known, unknown := map[site]string{}, map[site]string{}
 	for _, o := range seen {
-		for _, name := range o.Names {
-			s := site{name, o.Address.Port()}
-			for _, opening := range o.Openings {
-				if opening.Sent == observe.SentUnknown {
-					unknown[s] = true
-					continue
-				}
-				known[s] = true
-				obstacles[s] = max(obstacles[s], obstacle(o, opening)) // the same choice in any order
+		for _, opening := range o.Openings {
+			obstacles, why := known, obstacle(o, opening)
+			if opening.Sent == observe.SentUnknown {
+				obstacles = unknown
+			}
+			for _, name := range o.Names {
+				s := site{name, o.Address.Port()}
+				obstacles[s] = max(obstacles[s], why) // the same choice in any order
 			}
 		}
 	}
-	for s := range unknown {
-		if !known[s] {
-			obstacles[s] = "the start of its connections was not seen"
-		}
-	}
 	for _, o := range seen {
 		for _, name := range o.Names {
-			why := obstacles[site{name, o.Address.Port()}]
+			s := site{name, o.Address.Port()}
+			why, found := known[s]
+			if !found {
+				why = unknown[s]
+			}
 			if why != "" {
 				n.add("Port %d of %s has match: Address, because %s. That also allows other sites at its addresses.", o.Address.Port(), name, why)
 			}
@@ -122,17 +128,23 @@ func namedDestinations(seen []observe.Outside, n notes) (list []destination) {
 
 // obstacle returns why the name check would deny, delay or redirect a connection, or "".
 func obstacle(o observe.Outside, opening observe.Opening) string {
-	switch {
+	byName, port := &mesh.Egress{}, uint32(o.Address.Port())
+	for _, name := range o.Names {
+		byName.Allow = append(byName.Allow, mesh.Outside{Host: name, Port: port})
+	}
+	switch d := byName.Decide(opening.Connection(o.Address, o.Names)); {
+	case d.Direct:
+		return ""
 	case opening.Sent == observe.SentProxy:
 		return "it is a forward proxy"
-	case opening.Sent == observe.SentNothing:
-		return "the client does not speak first"
-	case opening.Name == "":
-		return "the client sends no hostname"
-	case !slices.Contains(o.Names, opening.Name):
-		return "the client sends another hostname"
-	case opening.Sent != observe.SentTLS && opening.Sent != observe.SentHTTP:
-		return "the mesh reads no hostname from its connections"
+	case d.Unverified:
+		return "the start of its connections was not seen"
+	case d.Delayed:
+		return "the name check would delay each connection"
+	case d.Polled:
+		return "the name check would deny a new address for some seconds"
+	case !d.Allowed || d.OtherServer:
+		return "the client does not send that name"
 	}
 	return ""
 }

@@ -20,6 +20,8 @@ func (c *Cluster) plaintextPorts(callers []observe.Plaintext, n notes) (open []c
 	for _, port := range slices.Sorted(maps.Keys(sources)) {
 		who := report.Abbreviate(slices.Compact(slices.Sorted(slices.Values(sources[port]))))
 		switch {
+		case c.settings.NoPlaintextPorts:
+			n.add("Left out: plaintext from %s to port %d, because the Helm value mesh.allowPlaintextPorts is false. Add the callers to the mesh.", who, port)
 		case port == 0 || slices.Contains(mesh.ReservedPorts(), port):
 			n.add("Left out: plaintext from %s to port %d, which belongs to the mesh.", who, port)
 		case len(open) == maxPorts:

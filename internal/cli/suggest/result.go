@@ -55,16 +55,16 @@ type document struct {
 	object metav1.Object
 }
 
-func newResult(namespace string, from, to time.Time) *Result {
+func newResult(namespace string) *Result {
 	return &Result{
-		namespace: namespace, from: from, to: to,
-		opened: notes{}, refused: notes{}, unnamed: notes{}, idle: notes{}, unobserved: notes{}, skipped: notes{}, incomplete: notes{},
+		namespace: namespace, opened: notes{}, refused: notes{}, unnamed: notes{}, idle: notes{}, unobserved: notes{}, skipped: notes{}, incomplete: notes{},
 	}
 }
 
 // Result returns the policies for a period.
 func (s *Survey) Result(from, to time.Time) *Result {
-	r := newResult(s.namespace, from, to)
+	r := newResult(s.namespace)
+	r.from, r.to = from, to
 	for _, gap := range s.incomplete() {
 		r.incomplete.add("%s", gap)
 	}
@@ -95,7 +95,7 @@ func (r *Result) addAccess(s *Survey, w *workload, meta metav1.ObjectMeta) {
 
 func (r *Result) addEgress(s *Survey, w *workload, meta metav1.ObjectMeta) {
 	n := notes{}
-	d := s.cluster.destinations(w.traffic().Outside, hints{}, n)
+	d := s.cluster.destinations(w.traffic().Outside, s.hints(w), n)
 	rules := egressRules(d.list, n)
 	if len(rules) == 0 {
 		n.add("%s reached nothing outside the cluster, so this policy allows nothing there.", w)

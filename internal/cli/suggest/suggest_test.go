@@ -131,7 +131,7 @@ func (s shape) call(r *rand.Rand) mesh.Call {
 	for range 1 + r.IntN(5) {
 		segment := pick(r, word(), word(), word(), fmt.Sprint(r.Uint32()))
 		if odd() {
-			segment = pick(r, "", "..", ".", "%2e", "a%2Fb", "%41", "%", "a;b=c", ";x", `a\b`, "é", "%C3%a9", "%20x", "a*", "{a", "'", `"`, "#", "a b", "\n---", ":", "&a", "!!x", "%25",
+			segment = pick(r, "", "..", ".", "%2e", "a%2Fb", "%41", "%", "a;b=c", ";x", `a\b`, "é", "%C3%a9", "%20x", "a*", "{a", "'", `"`, "#", "a b", "\n---", ":", "&a", "!!x", "%25", "c%23", "1%3F", "a-B7xk2Qd9.js",
 				strings.Repeat("x", 300), strings.Repeat("%2f", 100), strings.Repeat("y/", 200)+"y")
 		}
 		c.Path += "/" + segment
@@ -219,9 +219,6 @@ func TestEnforcedPoliciesAllowEveryDestinationThatWasSeen(t *testing.T) {
 }
 
 func TestRequestsDoNotWidenRules(t *testing.T) {
-	get := func(path string) mesh.Call {
-		return mesh.Call{Identity: identity("shop", "cart"), Port: 80, Method: "GET", Path: path}
-	}
 	rules, _ := enforce(t, suggestFor(observe.Pod{Calls: record(get("/*"), get("/{x}"), get("/orders/*"), get("/orders/7/items"), get("/v1/oauth2"))}))
 	post, stranger, port := get("/v1/oauth2"), get("/v1/oauth2"), get("/v1/oauth2")
 	post.Method, stranger.Identity, port.Port = "POST", identity("shop", "other"), 81
@@ -255,7 +252,8 @@ func TestOutputOfANamespace(t *testing.T) {
 		return observe.Pod{Name: name, UID: name, Calls: record(calls...)}
 	}
 	old := pod("web-a-1", call(gateway, "GET", "/"), call(gateway, "GET", "/orders/17"), call(gateway, "GET", "/*"), call(cart, "POST", "/pkg.Orders/Create"))
-	old.Plaintext = []observe.Plaintext{{Source: scraper, Port: 9090}, {Source: netip.MustParseAddr("192.0.2.1"), Port: 8080}}
+	old.Plaintext = []observe.Plaintext{{Source: scraper, Port: 9090}, {Source: netip.MustParseAddr("192.0.2.1"), Port: 8081}}
+	old.Calls = append(old.Calls, record(mesh.Call{Identity: cart, Port: 9090, Method: "GET", Path: "/metrics"})...)
 	old.Calls = append(old.Calls, observe.Call{Flow: observe.Flow{Identity: identity("lab", "scan"), Port: 8080, Kind: observe.Denied}})
 	next := pod("web-b-1", call(gateway, "DELETE", "/orders/0f8fad5b-d9cb-469f-a165-70867728950e"), call(cart, "POST", "/pkg.Orders/Get"))
 	next.Outside = []observe.Outside{

@@ -33,6 +33,9 @@ type Survey struct {
 	reports  map[string][]observe.Report // by agent; one for each time that its watch has started
 	failures map[string]error            // by agent, of its last reading
 	gaps     map[string]bool
+
+	configMaps map[string][]string // the hosts in each
+	lookups    map[string][]netip.Addr
 }
 
 // New returns an empty Survey.
@@ -41,6 +44,7 @@ func New(namespace string, cluster *Cluster) *Survey {
 		namespace: namespace, cluster: cluster, Enforced: map[string]bool{},
 		pods: map[types.UID]*corev1.Pod{}, active: map[types.UID]bool{}, owners: map[types.UID]Owner{},
 		reports: map[string][]observe.Report{}, failures: map[string]error{}, gaps: map[string]bool{},
+		configMaps: map[string][]string{}, lookups: map[string][]netip.Addr{},
 	}
 }
 
@@ -51,7 +55,7 @@ func (s *Survey) AddPod(pod *corev1.Pod) (needsOwner bool) {
 		needsOwner = !known
 	}
 	s.cluster.AddPod(pod)
-	s.pods[pod.UID] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: pod.Name, Labels: pod.Labels, OwnerReferences: pod.OwnerReferences}}
+	s.pods[pod.UID] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: pod.Name, Labels: pod.Labels, OwnerReferences: pod.OwnerReferences}, Spec: pod.Spec}
 	if pod.Status.PodIP != "" && !mesh.IsFinished(pod) {
 		s.active[pod.UID] = true
 	}

@@ -99,6 +99,7 @@ func (w *Watch) Run(ctx context.Context, duration time.Duration) *Result {
 	_ = run.Sleep(last, 2*hcm.CallLogWait) // last outlasts it
 	w.poll(last, true)
 	w.survey.cluster.Read(last, w.cluster, w.namespace)
+	w.findHostnames(last)
 	return w.survey.Result(from, to)
 }
 

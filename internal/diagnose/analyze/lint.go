@@ -57,6 +57,7 @@ func (a *analysis) lint() {
 	a.lintGatewayCallers()
 	a.lintCertificates()
 	a.lintRetryCodes()
+	a.lintOutsideServices()
 	a.shadows()
 }
 

@@ -71,10 +71,11 @@ func (a *attempt) traceFrom(from object.Key) error {
 		return err
 	case to.pod != nil:
 		a.traceToPods(net.JoinHostPort(r.address, fmt.Sprint(r.port)), []pod{*to.pod}, plaintext)
+		a.decidePodEgress(*to.pod, callers)
 	case to.service == nil:
 		a.traceEgress(r.address, callers, to.doubt)
 	default:
-		return a.traceService(to, from.Namespace, plaintext)
+		return a.traceService(to, callers, from.Namespace, plaintext)
 	}
 	return nil
 }
@@ -96,7 +97,7 @@ func (a *attempt) traceToPods(backend string, pods []pod, plaintext string) {
 	}
 }
 
-func (a *attempt) traceService(to destination, namespace, plaintext string) error {
+func (a *attempt) traceService(to destination, callers []pod, namespace, plaintext string) error {
 	s := to.service
 	port := key.Service{Service: serviceName(s), Port: a.request.port}
 	a.Service, a.used = port.Service.Object(object.Service).String(), append(a.used, port.Service.Object(object.Service))
@@ -115,6 +116,7 @@ func (a *attempt) traceService(to destination, namespace, plaintext string) erro
 		return fmt.Errorf("%s has no TCP port %d; use one of its ports in the URL: %s", a.Service, port.Port, listPorts(tcpPorts(s)))
 	}
 	entries := a.serviceEntries(port, namespace)
+	routed := entries != nil
 	switch {
 	case entries == nil:
 	case plaintext != "", to.balancer, a.Request.Method == "":
@@ -129,6 +131,9 @@ func (a *attempt) traceService(to destination, namespace, plaintext string) erro
 		if err := a.selectRule(entries, simulate.Received{Request: a.request.http}); err != nil {
 			return err
 		}
+	}
+	if !routed && !to.balancer {
+		a.decideServiceEgress(s, callers)
 	}
 	a.decideBackends(plaintext)
 	return nil

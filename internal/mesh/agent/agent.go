@@ -204,6 +204,9 @@ func (a *agent) pages() map[string]inspect.Page {
 		DestinationsPath:  func(*http.Request) (any, error) { return a.reconciler.Destinations(), nil },
 		observe.Path:      func(r *http.Request) (any, error) { return a.readWatch(r) },
 		observe.AuditPath: func(r *http.Request) (any, error) { return a.readAudit(r), nil },
+		observe.LookupPath: func(r *http.Request) (any, error) {
+			return lookUp(r.Context(), r.URL.Query()[observe.NameParameter])
+		},
 		RecordsPath: func(*http.Request) (any, error) {
 			out := []inspect.Resource{}
 			for _, s := range a.streams() {

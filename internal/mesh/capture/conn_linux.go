@@ -155,6 +155,9 @@ func (c *conn) readSets(s *state) error {
 	for id := range setCount {
 		want := id.set()
 		i := slices.IndexFunc(found, func(have *nftables.Set) bool { return have.Name == want.Name })
+		if i < 0 && id.isOptional() {
+			continue
+		}
 		if i < 0 {
 			s.missing = append(s.missing, id)
 			continue
@@ -230,7 +233,7 @@ func (c *conn) write(have state, want content) error {
 		}
 		have = state{content: content{mode: want.mode, plaintext: want.plaintext}, hasRules: true}
 	}
-	for _, id := range have.missing {
+	for _, id := range slices.Concat(have.missing, newSets(have.mode, want.mode)) {
 		if err := c.nft.AddSet(id.set(), nil); err != nil {
 			return err
 		}
@@ -274,6 +277,9 @@ func (c *conn) recreate(exists bool, want content) error {
 	}
 	c.nft.AddTable(table())
 	for id := range setCount {
+		if id.isOptional() && !want.outsideServices {
+			continue
+		}
 		if err := c.nft.AddSet(id.set(), nil); err != nil {
 			return err
 		}

@@ -28,19 +28,13 @@ func egressRules(want content) []rule {
 		return nil
 	}
 	ipv4, ipv6 := family(unix.NFPROTO_IPV4), family(unix.NFPROTO_IPV6)
-	cluster4, cluster6 := in(setCluster4, ipv4Destination()), in(setCluster6, ipv6Destination())
-	if want.shared {
-		cluster4, cluster6 = want.lookup.match(setCluster4), want.lookup.match(setCluster6)
-	}
 	toPort := func(port uint16) []expr.Any { return slices.Concat(syn(), is(destinationPort(firstWord), big16(port))) }
 	linkLocal4 := maskedIs(ipv4Destination(), []byte{255, 255, 0, 0}, []byte{169, 254, 0, 0})
 	linkLocal6 := maskedIs(ipv6Destination(), netip.MustParseAddr("ffc0::").AsSlice(), netip.MustParseAddr("fe80::").AsSlice())
-	rules := []rule{
-		newRule("to the cluster", ipv4, syn(), cluster4, accept()),
-		newRule("to the cluster over IPv6", ipv6, syn(), cluster6, accept()),
+	rules := append(clusterRules(want),
 		newRule("to the node's DNS cache", ipv4, toPort(dnsPort), linkLocal4, accept()),
 		newRule("to the node's DNS cache over IPv6", ipv6, toPort(dnsPort), linkLocal6, accept()),
-	}
+	)
 	if want.egress == EgressRefused {
 		return append(rules, newRule(egressRefusedComment, syn(), reset()))
 	}

@@ -57,6 +57,10 @@ func (id setID) set() *nftables.Set {
 		s.Name, s.KeyType = "cluster", nftables.TypeIPAddr
 	case setCluster6:
 		s.Name, s.KeyType = "cluster6", nftables.TypeIP6Addr
+	case setOutsideServices4:
+		s.Name, s.KeyType = "outside_services", service4
+	case setOutsideServices6:
+		s.Name, s.KeyType = "outside_services6", service6
 	case setMTLSPorts6:
 		s.Name, s.KeyType = "mtls_ports6", nftables.TypeInetService
 	case setProbePorts:

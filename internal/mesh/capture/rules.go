@@ -36,8 +36,16 @@ type Rules struct {
 	Slot mesh.Slot
 	// Egress applies to new connections that are not captured otherwise, unless they are to the Cluster addresses.
 	Egress Egress
+	// Boundary makes exceptions to the Cluster addresses. Read omits it.
+	Boundary Boundary
 	// Direct exempts the connections that the pod's [Direct] table allows from EgressCaptured.
 	Direct bool
+}
+
+// Boundary holds the effect of a [mesh.Boundary] on a pod.
+type Boundary struct {
+	AllPods         bool             // adds the ClusterPods
+	OutsideServices []netip.AddrPort // removes these Service ports
 }
 
 // Egress is the treatment of TCP connections to destinations outside the cluster.
@@ -55,6 +63,7 @@ const (
 type Destinations struct {
 	sets                 [setCount][]key
 	observed4, observed6 []key // the HTTP sets of observed pods
+	allPods4, allPods6   []key // the cluster sets with the ClusterPods; empty without any
 }
 
 // NewDestinations encodes the destinations.
@@ -68,10 +77,14 @@ func NewDestinations(s mesh.Sets) Destinations {
 		http := slices.Concat(s.HTTP, s.Observed)
 		d.observed4, d.observed6 = keys(http, service4Key), keys(http, service6Key)
 	}
+	if len(s.ClusterPods) > 0 {
+		cluster := slices.Concat(s.Cluster, s.ClusterPods)
+		d.allPods4, d.allPods6 = keys(cluster, ipv4Key), keys(cluster, ipv6Key)
+	}
 	return d
 }
 
-// encode returns the keys of all but the Observed destinations.
+// encode returns the keys of all but the Observed destinations and the ClusterPods.
 func encode(s mesh.Sets) [setCount][]key {
 	return [setCount][]key{
 		setRefused4: keys(s.Refused, service4Key), setRefused6: keys(s.Refused, service6Key),
@@ -93,7 +106,10 @@ func (d Destinations) Sets() mesh.Sets {
 	addresses := func(ipv4, ipv6 []key) []netip.Addr { return append(values(ipv4, key.ipv4), values(ipv6, key.ipv6)...) }
 	observed4, _ := difference(d.sets[setHTTP4], d.observed4)
 	observed6, _ := difference(d.sets[setHTTP6], d.observed6)
+	pods4, _ := difference(d.sets[setCluster4], d.allPods4)
+	pods6, _ := difference(d.sets[setCluster6], d.allPods6)
 	return mesh.Sets{
+		ClusterPods:   addresses(pods4, pods6),
 		Refused:       services(d.sets[setRefused4], d.sets[setRefused6]),
 		HTTP:          services(d.sets[setHTTP4], d.sets[setHTTP6]),
 		Observed:      services(observed4, observed6),
@@ -130,6 +146,8 @@ const (
 	setNodes6
 	setCluster4
 	setCluster6
+	setOutsideServices4
+	setOutsideServices6
 	setCount
 )
 
@@ -149,6 +167,8 @@ type mode struct {
 	direct bool
 	// shared looks up destinations in the Shared sets, and observed includes the Observed ones.
 	shared, observed bool
+	// allPods looks up the shared ClusterPods, and outsideServices the sets of that name.
+	allPods, outsideServices bool
 }
 
 func (r Rules) content() content {
@@ -161,6 +181,8 @@ func (r Rules) content() content {
 	c.direct = r.Direct && r.Egress == EgressCaptured
 	if r.Egress == EgressOpen {
 		c.sets[setCluster4], c.sets[setCluster6] = nil, nil
+	} else {
+		c.setBoundary(r.Boundary, r.Destinations)
 	}
 	if c.sets[setMTLSPorts6] = nil; r.IPv6 {
 		c.sets[setMTLSPorts6] = keys([]uint16{mesh.InboundPort}, portKey)
@@ -171,6 +193,15 @@ func (r Rules) content() content {
 	c.sets[setProbePorts] = keys(r.ProbePorts, portKey)
 	c.sets[setProbeSources4], c.sets[setProbeSources6] = keys(r.ProbeSources, ipv4Key), keys(r.ProbeSources, ipv6Key)
 	return c
+}
+
+func (c *content) setBoundary(b Boundary, d Destinations) {
+	c.allPods = b.AllPods && c.shared
+	if b.AllPods && !c.shared && len(d.allPods4)+len(d.allPods6) > 0 {
+		c.sets[setCluster4], c.sets[setCluster6] = d.allPods4, d.allPods6
+	}
+	c.outsideServices = len(b.OutsideServices) > 0
+	c.sets[setOutsideServices4], c.sets[setOutsideServices6] = keys(b.OutsideServices, service4Key), keys(b.OutsideServices, service6Key)
 }
 
 func (c content) rules() Rules {

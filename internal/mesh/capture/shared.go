@@ -21,10 +21,12 @@ type element struct {
 	key key
 }
 
-// The Observed destinations have their own shared sets. A table's own HTTP sets include them instead.
+// The Observed destinations and the ClusterPods have their own shared sets. A table's own HTTP and cluster sets include them instead.
 const (
 	setObserved4 = setCount + iota
 	setObserved6
+	setClusterPods4
+	setClusterPods6
 	sharedCount
 )
 
@@ -62,6 +64,7 @@ func (s *Shared) queue(changed mesh.Sets, add bool) {
 	own := encode(changed)
 	copy(all[:], own[:])
 	all[setObserved4], all[setObserved6] = keys(changed.Observed, service4Key), keys(changed.Observed, service6Key)
+	all[setClusterPods4], all[setClusterPods6] = keys(changed.ClusterPods, ipv4Key), keys(changed.ClusterPods, ipv6Key)
 	for id := range sharedCount {
 		for _, k := range all[id] {
 			s.pending[element{id, k}] = add

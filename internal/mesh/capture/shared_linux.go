@@ -37,6 +37,7 @@ func lookups() map[setID]lookup {
 		setRefused6: service6, setHTTP6: service6, setObserved6: service6, setTCP6: service6, setBalancers6: service6,
 		setPods4: {address: true}, setNodes4: {address: true}, setNodePorts4: {port: true},
 		setPods6: {ipv6: true, address: true}, setNodes6: {ipv6: true, address: true}, setNodePorts6: {ipv6: true, port: true},
+		setClusterPods4: {address: true}, setClusterPods6: {ipv6: true, address: true},
 		setCluster4: {address: true}, setCluster6: {ipv6: true, address: true},
 	}
 }

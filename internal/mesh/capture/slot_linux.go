@@ -17,6 +17,10 @@ func (m *mode) note(comment string) {
 	m.shared = m.shared || comment == sharedComment
 	m.observed = m.observed || comment == observedComment
 	switch comment {
+	case allPodsComment:
+		m.allPods = true
+	case outsideServicesComment:
+		m.outsideServices = true
 	case directComment:
 		m.direct = true
 	case egressCapturedComment:

@@ -189,7 +189,7 @@ func TestMissingSetsAreAddedWithoutAGap(t *testing.T) {
 				c.FlushChain(outbound.Chain)
 				i := slices.IndexFunc(outbound.rules, func(r rule) bool { return r.comment == "to HTTP Services" })
 				c.AddRule(&nftables.Rule{Table: table(), Chain: outbound.Chain, Exprs: outbound.rules[i].exprs})
-				for id := setRefused4; id < setCount; id++ {
+				for id := setRefused4; !id.isOptional(); id++ {
 					c.DelSet(id.set())
 				}
 			})

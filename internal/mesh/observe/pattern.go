@@ -20,9 +20,10 @@ const (
 )
 
 var (
-	hasWildcard = regexp.MustCompile(`/(\*|\{[^/]*\})(/|$)`)
-	literal     = regexp.MustCompile(`^(\.*([-A-Za-z0-9_~!$&()+,=@]|%[2-9A-Fa-f][0-9A-Fa-f])[.:]*)+$`)
-	oneSegment  = regexp.MustCompile(`^` + mesh.PathPattern("/"+anySegment).Expression(false) + `$`)
+	hasWildcard  = regexp.MustCompile(`/(\*|\{[^/]*\})(/|$)`)
+	literal      = regexp.MustCompile(`^(\.*([-A-Za-z0-9_~!$&()+,=@]|%[2-9A-Fa-f][0-9A-Fa-f])[.:]*)+$`)
+	innerSegment = regexp.MustCompile(`^` + mesh.PathPattern("/"+anySegment+"/").Expression(false) + `$`)
+	lastSegment  = regexp.MustCompile(`^` + mesh.PathPattern("/"+anySegment).Expression(false) + `$`)
 	// Numbers, dates, long numbers inside a name, UUIDs, long hashes and email addresses.
 	identifier = regexp.MustCompile(`(?i)^[0-9][-0-9.:_]*$|[0-9]{5}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-|[0-9a-f]{16}|.(@|%40).+\.`)
 	shortHash  = regexp.MustCompile(`^[0-9a-f]{7,}$`)
@@ -33,9 +34,10 @@ func looksLikeID(s string) bool {
 	return len(s) > maxSegment || identifier.MatchString(s) || strings.ContainsAny(s, "0123456789") && (shortHash.MatchString(s) || token.MatchString(s))
 }
 
-// fitsAnySegment reports whether {id} matches a segment. It does not match one that could hide a separator.
-func fitsAnySegment(s string) bool {
-	return s != "" && (!strings.ContainsAny(s, `%\;`) || oneSegment.MatchString("/"+s))
+// fitsAnySegment reports whether {id} matches a segment. It does not match one that could hide a separator,
+// or that could end the path before its last segment.
+func fitsAnySegment(s string, last bool) bool {
+	return s != "" && (!strings.ContainsAny(s, `%\;`) || innerSegment.MatchString("/"+s+"/") || last && lastSegment.MatchString("/"+s))
 }
 
 // patternOf returns a pattern that matches a clear path. It ends with /* from the first segment that no other
@@ -43,11 +45,15 @@ func fitsAnySegment(s string) bool {
 func patternOf(path string) mesh.PathPattern {
 	segments, pattern := strings.Split(path, "/")[1:], ""
 	for i, s := range segments {
-		isLiteral := literal.MatchString(s) || s == "" && i == len(segments)-1
-		if (!isLiteral || looksLikeID(s)) && fitsAnySegment(s) {
+		last := i == len(segments)-1
+		isLiteral := literal.MatchString(s) || s == "" && last
+		switch asset := assetSegment(segments[:i], s); {
+		case last && asset != "":
+			s = asset
+		case (!isLiteral || looksLikeID(s) || precedesBuildID(pattern)) && fitsAnySegment(s, last):
 			s, isLiteral = anySegment, true
 		}
-		if !isLiteral || len(pattern)+len("/"+s+"/"+anyRest) > maxPattern {
+		if !isLiteral || startsNextAssets(pattern) || len(pattern)+len("/"+s+"/"+anyRest) > maxPattern {
 			return mesh.PathPattern(pattern + "/" + anyRest)
 		}
 		pattern += "/" + s
@@ -101,7 +107,8 @@ func mergeSiblings(paths [][]string, depth, limit int) {
 	if depth > 0 && len(groups) > limit || len(groups) > limit*rootFactor {
 		ids := groups[anySegment]
 		for s, group := range groups {
-			if s != anySegment && s != anyRest && fitsAnySegment(s) {
+			last := !slices.ContainsFunc(group, func(p []string) bool { return len(p) > depth+1 })
+			if s != anySegment && s != anyRest && fitsAnySegment(s, last) {
 				for _, p := range group {
 					p[depth] = anySegment
 				}
@@ -122,7 +129,7 @@ func covers(wide, p []string) bool {
 		switch {
 		case s == anyRest:
 			return true
-		case i == len(p), p[i] == anyRest, s != p[i] && (s != anySegment || !fitsAnySegment(p[i])):
+		case i == len(p), p[i] == anyRest, s != p[i] && (s != anySegment || !fitsAnySegment(p[i], i == len(wide)-1)):
 			return false
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 )
 
-// SetClusterAddresses sets whether the plan has the destinations of the kind InCluster. Only a node on which a pod has
+// SetClusterAddresses sets whether the plan has the destinations of the kinds InCluster and ClusterPod. Only a node on which a pod has
 // EgressPolicies needs them.
 func (p *Planner) SetClusterAddresses(wanted bool) {
 	if p.listsCluster == wanted {
@@ -15,6 +15,9 @@ func (p *Planner) SetClusterAddresses(wanted bool) {
 	p.listsCluster = wanted
 	for name := range p.services() {
 		p.touchService(name)
+	}
+	for ip := range p.received[Mesh][clusterPodType] {
+		p.dirty[unitOf(clusterPodUnit, ip)] = true
 	}
 	for node := range p.nodes {
 		p.dirty[unitOf(topologyUnit, node)] = true

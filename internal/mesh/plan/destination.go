@@ -21,12 +21,13 @@ const (
 	NodePort                 // a port of every NodeIP; the address is the unspecified one of its IP family
 	NodeIP                   // an address of a node
 	InCluster                // an address that is not captured, and that EgressPolicies do not apply to
+	ClusterPod               // the same, but only for the pods with allowClusterPods
 )
 
 // Destination is one element of a capture set.
 type Destination struct {
 	Kind    Kind
-	Address netip.AddrPort // the port is 0 for PodIP, NodeIP and InCluster
+	Address netip.AddrPort // the port is 0 for PodIP, NodeIP, InCluster and ClusterPod
 }
 
 // Compare orders destinations by kind, then address.
@@ -48,6 +49,8 @@ func SetsOf(list []Destination) mesh.Sets {
 			s.Nodes = append(s.Nodes, d.Address.Addr())
 		case InCluster:
 			s.Cluster = append(s.Cluster, d.Address.Addr())
+		case ClusterPod:
+			s.ClusterPods = append(s.ClusterPods, d.Address.Addr())
 		default:
 			*ports[d.Kind] = append(*ports[d.Kind], d.Address)
 		}

@@ -84,6 +84,9 @@ type Planner struct {
 	inSpace  map[string]map[string]bool // Services by namespace
 	headless map[string]int             // number of headless Services that list a pod IP
 
+	beyondPods     map[string]bool // see indexEndpoints
+	outsideChanged bool            // see TakeOutsideServicesChange
+
 	// Outputs.
 	dirty        map[unit]bool
 	resources    table[resource.Name, *resource.Resource]
@@ -113,6 +116,7 @@ func New(c Config) *Planner {
 		headless:  map[string]int{},
 		dirty:     map[unit]bool{{kind: nodeUnit}: true},
 
+		beyondPods:   map[string]bool{},
 		resources:    newTable[resource.Name, *resource.Resource](),
 		destinations: newTable[Destination, []resource.Name](),
 		podIPs:       map[netip.Addr]bool{},
@@ -263,6 +267,8 @@ func (p *Planner) compute(u unit) (output, error) {
 		}
 	case topologyUnit:
 		return p.computeTopology(p.nodes[u.name.Name]), nil
+	case clusterPodUnit:
+		return p.computeClusterPod(u.name.Name), nil
 	case peerUnit:
 		return p.computePeer(u.name.Name)
 	case podUnit:

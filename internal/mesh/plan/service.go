@@ -47,6 +47,7 @@ func (p *Planner) setService(name string, s *meshv1.Service) error {
 	} else if delete(p.inSpace[old.GetNamespace()], name); len(p.inSpace[old.GetNamespace()]) == 0 {
 		delete(p.inSpace, old.GetNamespace())
 	}
+	p.indexEndpoints(name, s)
 	p.countHeadless(s, 1)
 	p.countHeadless(old, -1)
 	p.touchService(name)

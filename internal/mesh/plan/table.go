@@ -25,6 +25,7 @@ const (
 	peerUnit
 	externalUnit // a Service at its load balancer and node ports, which must not replace a cluster IP
 	topologyUnit
+	clusterPodUnit
 )
 
 func unitOf(kind unitKind, name string) unit { return unit{kind, resource.Name{Name: name}} }
@@ -32,7 +33,7 @@ func unitOf(kind unitKind, name string) unit { return unit{kind, resource.Name{N
 func (u unit) compare(o unit) int { return cmp.Or(cmp.Compare(u.kind, o.kind), u.name.Compare(o.name)) }
 
 func (u unit) String() string {
-	return [...]string{"resource", "node", "sandbox", "Service", "peer", "external addresses of Service", "addresses of node"}[u.kind] + " " + u.name.Name
+	return [...]string{"resource", "node", "sandbox", "Service", "peer", "external addresses of Service", "addresses of node", "pod address"}[u.kind] + " " + u.name.Name
 }
 
 // output is the result of one unit.

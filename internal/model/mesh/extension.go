@@ -16,7 +16,7 @@ import (
 func (r Rule) Basic() Rule {
 	basic := Rule{Name: r.Name, Principals: r.Principals, Ports: r.Ports, Requests: slices.Clone(r.Requests)}
 	for i, m := range r.Requests {
-		basic.Requests[i] = RequestMatch{Methods: m.Methods, Paths: m.Paths}
+		basic.Requests[i] = RequestMatch{Methods: m.Methods, Paths: withoutExtensions(m.Paths)}
 	}
 	if r.Check != nil && len(r.Check.Headers) > 0 { // 0.3.0 would pass on a caller's identity headers
 		basic.Requests = nil
@@ -82,7 +82,10 @@ func HasAccessExtensions(w *meshv1.Workload) bool {
 
 // HasEgressExtensions is like [HasAccessExtensions] for EgressPolicies.
 func HasEgressExtensions(w *meshv1.Workload) bool {
-	return len(w.GetEgress().GetAllowByAddress())+len(w.GetEgressAudit().GetAllowByAddress()) > 0
+	extended := func(e *meshv1.Egress) bool {
+		return len(e.GetAllowByAddress()) > 0 || e.GetAllPods() || e.GetCheckEndpoints()
+	}
+	return extended(w.GetEgress()) || extended(w.GetEgressAudit())
 }
 
 // accessFields is an Access without its JSON methods.

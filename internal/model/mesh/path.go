@@ -46,13 +46,15 @@ func IsClearPath(path string) bool {
 }
 
 // PathPattern is a path of an AccessPolicy. A segment in braces matches any one segment, and a final "/*" matches
-// the path before it and all paths below.
+// the path before it and all paths below. A final segment such as {name}.js matches the file names with that extension.
 type PathPattern string
 
 var pathPattern = whole(`(?:/(?:(?:[-A-Za-z0-9._~!$&()+,=:@]|%[0-9A-Fa-f]{2})+|\{[A-Za-z0-9_-]+\}))*(?:/\*?)?`)
 
 // IsValid reports whether the pattern has the syntax that the other methods require.
-func (p PathPattern) IsValid() bool { return p != "" && pathPattern.MatchString(string(p)) }
+func (p PathPattern) IsValid() bool {
+	return p != "" && pathPattern.MatchString(string(p.withoutExtension()))
+}
 
 // Matches reports whether the pattern of an Allow or a Deny rule matches a clear path.
 func (p PathPattern) Matches(path string, deny bool) bool {
@@ -69,7 +71,9 @@ func (p PathPattern) Expression(deny bool) string {
 	var b strings.Builder
 	for i, s := range segments {
 		b.WriteByte('/')
-		if strings.HasPrefix(s, "{") {
+		if extension := extensionOf(s); extension != "" {
+			b.WriteString(fileName + regexp.QuoteMeta(extension))
+		} else if strings.HasPrefix(s, "{") {
 			b.WriteString(oneSegment(i == len(segments)-1))
 		} else {
 			b.WriteString(percentEncoded.ReplaceAllString(regexp.QuoteMeta(s), `(?i:$0)`))
@@ -109,6 +113,10 @@ func anySpelling(segments []string, below bool) string {
 	const gap = `(?:` + separator + ignored + `)`
 	var b strings.Builder
 	for _, s := range segments {
+		if extension := extensionOf(s); extension != "" {
+			b.WriteString(gap + `+[^/?]*` + anyEncoding(extension) + ignored)
+			continue
+		}
 		if strings.HasPrefix(s, "{") {
 			b.WriteString(gap + `+[^/?]+`)
 			continue

@@ -17,4 +17,6 @@ type Sets struct {
 	Nodes     []netip.Addr     `json:"nodes,omitempty"`
 	// Cluster lists the addresses that EgressPolicies do not apply to. It is empty unless a pod of the node has one.
 	Cluster []netip.Addr `json:"cluster,omitempty"`
+	// ClusterPods extends Cluster for the pods with allowClusterPods.
+	ClusterPods []netip.Addr `json:"clusterPods,omitempty"`
 }

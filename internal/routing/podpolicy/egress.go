@@ -57,9 +57,11 @@ func (e *Egress) sum(policies []Policy) *mesh.Egress {
 		return nil
 	}
 	allow := newBounded[mesh.Outside](mesh.MaxOutside)
+	var boundary mesh.Boundary
 	for _, p := range policies {
+		boundary = boundary.With(p.Boundary)
 		allow.add(p.Outside...)
 	}
 	e.TooManyRules = e.TooManyRules || allow.exceeded
-	return &mesh.Egress{Allow: allow.sorted(mesh.Outside.Compare)}
+	return &mesh.Egress{Allow: allow.sorted(mesh.Outside.Compare), Boundary: boundary}
 }

@@ -31,6 +31,7 @@ type Policy struct {
 	Isolates    bool
 	Allow, Deny []mesh.Rule
 	Outside     []mesh.Outside
+	Boundary    mesh.Boundary
 
 	Plaintext          []PlaintextPort
 	PlaintextForbidden bool // the policy has plaintextPorts, which the installation ignores
@@ -51,13 +52,14 @@ func Compile(o object.Object, rejection, trustDomain string) Policy {
 	case *configv1.EgressPolicy:
 		p.Selector, errs = selectorOf(o.Spec.PodSelector, spec.Child("podSelector"))
 		p.Audit = o.Spec.Mode == configv1.PolicyModeAudit
+		p.Boundary = mesh.Boundary{AllPods: o.Spec.AllowClusterPods, CheckEndpoints: o.Spec.CheckServiceEndpoints}
 		p.Outside, more = outsideOf(o.Spec.Allow, spec.Child("allow"))
 	}
 	if errs = append(errs, more...); len(errs) > 0 { // the CRD cannot check everything
 		rejection = cmp.Or(rejection, errs[0].Error())
 	}
 	if rejection != "" {
-		return Policy{Name: p.Name, Selector: p.Selector, Problem: rejection, Isolates: true, Deny: p.Deny}
+		return Policy{Name: p.Name, Selector: p.Selector, Problem: rejection, Isolates: true, Deny: p.Deny, Boundary: mesh.Boundary{CheckEndpoints: p.Boundary.CheckEndpoints}}
 	}
 	return p
 }

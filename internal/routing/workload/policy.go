@@ -36,6 +36,9 @@ func (r *Records) indexPolicy(c *incremental.Node, k object.Key) podpolicy.Polic
 		p = p.WithoutPlaintext()
 	}
 	r.policies.Put(c, k.Namespace, k, p)
+	if p.Boundary.AllPods && r.config.Namespaces.Managed(c, k.Namespace) {
+		r.clusterPods.policies.Put(c, none{}, k, none{})
+	}
 	return p
 }
 

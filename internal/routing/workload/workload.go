@@ -58,6 +58,7 @@ type Records struct {
 	policies    incremental.Group[string, object.Key, podpolicy.Policy]   // by namespace
 	selected    incremental.Group[object.Key, string, report.SelectedPod] // by policy and pod name
 	unavailable *incremental.Collection[object.Kind, bool]
+	clusterPods clusterPods
 }
 
 // New adds the collections to a graph. They publish nothing if the mesh is disabled.
@@ -71,8 +72,10 @@ func New(s *incremental.Graph, c Config) *Records {
 		return r
 	}
 	r.unavailable = incremental.NewCollection(s, r.isUnavailable)
+	r.clusterPods.wanted = incremental.NewCollection(s, r.clusterPods.isWanted)
 	c.Namespaces.entries.Root(object.Namespace, incremental.NewCollection(s, r.publishTelemetry))
 	c.Namespaces.entries.Root(object.Pod, incremental.NewCollection(s, r.publishWorkload))
+	r.clusterPods.claims.PinKeys(incremental.NewCollection(s, r.publishClusterPod))
 	r.changingPods.PinKeys(incremental.NewCollection(s, r.listChanging))
 	r.settings = incremental.NewCollection(s, r.publishSettings)
 	r.settings.Pin(none{})
@@ -146,6 +149,7 @@ func (r *Records) publishWorkload(c *incremental.Node, n key.Name) none {
 	if err != nil {
 		return none{} // not scheduled yet
 	}
+	r.clusterPods.claim(c, n, pod)
 	namespace := r.config.Namespaces.state.Get(c, n.Namespace)
 	if namespace.Exclusion == "" || mesh.ConditionOf(pod) != nil || r.policies.Len(c, n.Namespace) > 0 {
 		w := r.workloadOf(pod, namespace)

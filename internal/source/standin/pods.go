@@ -11,6 +11,8 @@ import (
 type podSpec struct {
 	PodSelector configv1.PodSelector        `json:"podSelector"`
 	Rules       []configv1.AccessPolicyRule `json:"rules,omitempty"`
+
+	CheckServiceEndpoints bool `json:"checkServiceEndpoints,omitempty"`
 }
 
 // podSpecOf keeps the selector of a JSON manifest, or selects all pods if it does not decode. An AccessPolicy
@@ -29,5 +31,7 @@ func podSpecOf(kind object.Kind, manifest []byte) (spec podSpec) {
 	if mayDeny && kind == object.AccessPolicy {
 		spec.Rules = []configv1.AccessPolicyRule{{Action: configv1.AccessDeny}}
 	}
+	check, isSet := root.Spec["checkServiceEndpoints"]
+	spec.CheckServiceEndpoints = kind == object.EgressPolicy && isSet && string(check) != "false"
 	return spec
 }

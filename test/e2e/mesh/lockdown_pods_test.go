@@ -32,6 +32,7 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 		{Dial: front, Address: web, Host: "server", Kinds: append([]traffic.Kind{traffic.Once, traffic.GRPC}, traffic.Kinds...)},
 		{Dial: front, Address: net.JoinHostPort(r.podIP("server"), "8080"), Kinds: []traffic.Kind{traffic.Once}},
 		{Dial: backup, Address: greeting, Kinds: []traffic.Kind{traffic.TCP}},
+		{Dial: r.from("legacy"), Address: greeting, Kinds: []traffic.Kind{traffic.TCP}},
 		{Address: r.awaitGateway("edge"), Host: "shop.example.com", Kinds: []traffic.Kind{traffic.Once}},
 		{Dial: byName, Address: api + ":80", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
 		{Dial: traffic.WithTLS(byName, ca, api), Address: api + ":443", Kinds: []traffic.Kind{traffic.Once, traffic.Fresh}},
@@ -40,11 +41,10 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 		c.Interval = requestTimeout / 100
 		flows = append(flows, traffic.StartWith(t, c))
 	}
-	plaintext := traffic.StartFrom(t, r.from("legacy"), web, "server", traffic.Fresh)
 
 	suggested := r.Aetherctl("policy", "suggest", "--namespace", r.Namespace, "--duration", "10s")
 	t.Log(suggested)
-	if !strings.Contains(suggested, r.pod("legacy")) || !strings.Contains(suggested, api) || strings.Contains(suggested, "cidrs") {
+	if !strings.Contains(suggested, r.pod("legacy")) || !strings.Contains(suggested, api) || strings.Contains(suggested, "cidrs:") {
 		t.Errorf("the output must name the caller without an identity, and the outside host by its name")
 	}
 	apply := func(policies string) {
@@ -57,6 +57,7 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 	unseen.check(t, "in audit mode")
 
 	// In audit mode, new calls succeed and are counted.
+	plaintext := traffic.StartFrom(t, r.from("legacy"), web, "server", traffic.Fresh)
 	newCaller, newPath := request{dial: backup, address: web}, request{dial: front, address: web, path: "/admin"}
 	newHost := request{dial: traffic.WithTLS(byName, ca, "other.outside.test"), address: "other.outside.test:443"}
 	for _, q := range []request{newCaller, newPath, newHost} {

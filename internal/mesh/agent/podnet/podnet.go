@@ -62,6 +62,7 @@ type Spec struct {
 	Generation   uint64
 	Destinations *capture.Destinations
 	Observed     bool // see capture.Rules
+	Boundary     capture.Boundary
 
 	AwaitListeners bool // poll until Envoy's sockets exist
 	AwaitIdle      bool // poll until they have no connections
@@ -346,6 +347,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 	}
 	rules := capture.Rules{Slot: w.c.Slot, Strict: spec.Rules.Strict, Egress: spec.Rules.Egress, ProbePorts: spec.ProbePorts, ProbeSources: w.sources}
 	rules.Plaintext = spec.Plaintext
+	rules.Boundary = spec.Boundary
 	rules.IPv6 = slices.ContainsFunc(w.c.Sandbox.IPs, func(a netip.Addr) bool { return a.Is6() && a.IsGlobalUnicast() })
 	if spec.Rules.Capture {
 		rules.Destinations, rules.Shared, rules.Observed = *spec.Destinations, w.c.Shared, spec.Observed

@@ -44,13 +44,15 @@ func (r *Reconciler) directAgent(p *pod) direct.Agent {
 	return direct.Agent{Lookup: net.DefaultResolver.LookupNetIP, Inside: r.inside, Warn: func(reason, message string) { r.c.Warn(ref, reason, message) }}
 }
 
-func (r *Reconciler) inside(*mesh.Egress) func(netip.AddrPort) bool {
+func (r *Reconciler) inside(policy *mesh.Egress) func(netip.AddrPort) bool {
+	boundary := r.BoundaryAddresses()
 	addresses := map[netip.AddrPort]bool{}
 	for _, a := range r.ClusterAddresses() {
 		addresses[a] = true
 	}
 	return func(to netip.AddrPort) bool {
-		return addresses[to] || addresses[netip.AddrPortFrom(to.Addr(), 0)] || to.Port() == 53 && to.Addr().IsLinkLocalUnicast()
+		byDefault := addresses[to] || addresses[netip.AddrPortFrom(to.Addr(), 0)] || to.Port() == 53 && to.Addr().IsLinkLocalUnicast()
+		return policy.IsInside(to, byDefault, boundary)
 	}
 }
 
@@ -64,7 +66,7 @@ func (r *Reconciler) directSpec(p *pod) direct.Spec {
 	if e.admitted == nil {
 		return s
 	}
-	s.Enforced = &mesh.Egress{Allow: e.admitted.Allow}
+	s.Enforced = &mesh.Egress{Allow: e.admitted.Allow, Boundary: p.EgressBoundary}
 	if e.sent != e.admitted || e.serial > r.sender.Answered() {
 		s.Enforced.Allow = slices.Concat(e.admitted.Allow, p.movingToEnvoy())
 	}
@@ -95,7 +97,7 @@ func (p *pod) directStatus() direct.Status {
 // kernelHasEgress reports whether the kernel applies the pod's enforced policies.
 func (p *pod) kernelHasEgress() bool {
 	s := p.directStatus()
-	return !s.Failed && s.Applied != nil && slices.Equal(s.Applied.Allow, p.Egress.Allow)
+	return !s.Failed && s.Applied != nil && slices.Equal(s.Applied.Allow, p.Egress.Allow) && s.Applied.Boundary == p.EgressBoundary
 }
 
 // appliesDirect accepts a kernel that lacks the modules, if Envoy can decide on all destinations.

@@ -48,6 +48,7 @@ func (r *Reconciler) setEgress(p *pod, w *meshv1.Workload, next mesh.Policies) {
 	case lifts:
 		log.Info("no EgressPolicy restricts the pod any more")
 	}
+	p.setBoundary(w, next.Egress)
 	if e := p.Egress.Next(next.Egress); e != p.Egress {
 		p.Egress = e
 		p.notePooled()

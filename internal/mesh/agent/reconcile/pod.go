@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
@@ -64,6 +65,8 @@ type progress struct {
 	Egress        *envoymesh.Egress `json:"egress,omitempty"`
 	// Prunable holds the Allow rules of Access that the CRD of 0.3.0 would widen.
 	Prunable []mesh.Rule `json:"prunable,omitempty"`
+	// EgressBoundary belongs to the enforced policies. Only the kernel applies it.
+	EgressBoundary mesh.Boundary `json:"egressBoundary,omitzero"`
 	// EgressListening means that Envoy has started the listeners for Egress in the sandbox.
 	EgressListening bool `json:"egressListening,omitempty"`
 	// EgressFailed means that it could not start them. The value stays until it has.
@@ -244,6 +247,7 @@ func (r *Reconciler) logPhase(p *pod, phase lifecycle.Phase) {
 
 // configurePods passes the effects that the pods need to their workers and to the condition writer.
 func (r *Reconciler) configurePods() {
+	outsideServices := sync.OnceValue(r.planner.OutsideServices)
 	for uid, p := range r.pods {
 		if w := r.workloads[uid]; w != nil && r.isOwner() {
 			r.c.Conditions.Set(w, p.want.Condition)
@@ -259,6 +263,7 @@ func (r *Reconciler) configurePods() {
 			AwaitListeners: phase == lifecycle.Starting && r.loaded && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
 			AwaitIdle:      phase == lifecycle.Draining,
 			Egress:         r.egressSpec(p),
+			Boundary:       p.boundaryRules(outsideServices),
 		}
 		if phase != lifecycle.Blocked { // the peers of a blocked pod fall back to plaintext, which must fail
 			spec.Plaintext = p.Plaintext

@@ -61,6 +61,10 @@ func (r *records) isManaged(namespace string) bool {
 
 func (r *Reconciler) consumeRegistry() {
 	r.registry = r.c.Registry.Consume(func(d resource.Delta) []resource.Rejection { return r.planAndStore(plan.Registry, d) })
+	changed := r.planner.TakeOutsideServicesChange()
+	if changed && r.checksEndpoints() {
+		r.schedule.requested.Store(true)
+	}
 }
 
 // consume reads the feeds of the controller.
