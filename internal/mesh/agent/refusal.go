@@ -33,6 +33,7 @@ func (a *agent) readTraffic(ctx context.Context) (inspect.Traffic, error) {
 	if err != nil {
 		return traffic, err
 	}
+	a.addDirectTraffic(&traffic)
 	for _, p := range a.reconciler.Refusals() {
 		traffic.Full = traffic.Full || len(p.Callers) >= capture.MaxCallers
 		for c, n := range p.Callers {

@@ -13,8 +13,8 @@ import (
 // A SYN is remembered for holdTime, so that its retransmission is not held again. Beyond maxHeld, none is held.
 const holdTime, maxHeld = 3 * time.Second, 4096
 
-// maxComment is the length of the longest comment that the library can read.
-const maxComment = 252
+// maxComment limits the length of a stored name. Linux 6.1 limits a whole element to 255 bytes.
+const maxComment = 192
 
 // directSet identifies a set of the Direct table. Each IPv6 set follows its IPv4 counterpart.
 type directSet int

@@ -86,8 +86,9 @@ func (l *Listener) decode(p packet) {
 	switch s, valid := parse(p.data); {
 	case !valid:
 	case !p.inbound:
-		if o, _ := classify(s.payload); o.Name != "" {
-			l.c.Claimed(mesh.Connection{Address: s.to.Addr(), Port: uint32(s.to.Port()), Sent: o.Sent, Claimed: o.Name})
+		opening, _ := classify(s.payload)
+		if c := opening.Connection(s.to, nil); c.Claimed != "" {
+			l.c.Claimed(c)
 		}
 	case s.from.Port() == dnsPort:
 		for _, a := range l.dns.decode(s) {

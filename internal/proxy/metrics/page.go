@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
@@ -76,7 +77,7 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	p.up.Set(number(err == nil))
 	p.whole.Set(number(err == nil && whole))
-	proxyText, err := text(p.own)
+	proxyText, err := text(p.own, &envoyText)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -86,7 +87,9 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(envoyText.Bytes())
 }
 
-func text(g prometheus.Gatherer) ([]byte, error) {
+// text formats the metrics of g. It moves Envoy's samples of the same metrics to the result, because a page may have
+// only one group for each.
+func text(g prometheus.Gatherer, envoyText *bytes.Buffer) ([]byte, error) {
 	families, err := g.Gather()
 	if err != nil {
 		return nil, fmt.Errorf("gather metrics: %w", err)
@@ -96,8 +99,28 @@ func text(g prometheus.Gatherer) ([]byte, error) {
 		if _, err := expfmt.MetricFamilyToText(&b, f); err != nil {
 			return nil, fmt.Errorf("write metrics: %w", err)
 		}
+		if strings.HasPrefix(f.GetName(), "envoy_") {
+			moveSamples(&b, envoyText, f.GetName())
+		}
 	}
 	return b.Bytes(), nil
+}
+
+// moveSamples removes a counter from Envoy's text, which has no HELP lines, and appends its samples to another text.
+func moveSamples(to, from *bytes.Buffer, name string) {
+	before, rest, found := bytes.Cut(from.Bytes(), []byte("# TYPE "+name+" counter\n"))
+	if !found {
+		return
+	}
+	for line := range bytes.Lines(rest) {
+		if line[0] == '#' {
+			break
+		}
+		to.Write(line)
+		rest = rest[len(line):]
+	}
+	from.Truncate(len(before))
+	from.Write(rest)
 }
 
 func number(b bool) float64 {

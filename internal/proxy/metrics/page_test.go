@@ -102,3 +102,17 @@ func TestConcurrentScrapesAreLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestAMetricFromBothSourcesHasOneGroup(t *testing.T) {
+	const a, c = "# TYPE envoy_a counter\nenvoy_a{} 1\n", "# TYPE envoy_c counter\nenvoy_c{} 3\n"
+	const header, sample = "# TYPE envoy_b counter\n", "envoy_b{from=\"envoy\"} 2\n"
+	own := prometheus.NewRegistry()
+	own.MustRegister(prometheus.NewCounter(prometheus.CounterOpts{Name: "envoy_b"}))
+	p, err := metrics.New(own, &envoy{text: a + header + sample + c}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := get(p).Body.Bytes(); !bytes.HasSuffix(got, []byte(header+"envoy_b 0\n"+sample+a+c)) {
+		t.Errorf("got:\n%s", got)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
@@ -62,6 +63,8 @@ func identityOf(namespace, account string) spiffeid.ID {
 // cluster runs the real CA and discovery servers. It stands in for the API server, and for the code that
 // derives records from its objects. The one namespace is strict, and its Service "web" selects the pod "web".
 type cluster struct {
+	podStats atomic.Bool // enables per-pod metrics with the next change
+
 	t             *testing.T
 	ca            *authority
 	cache         *cache.Cache
@@ -251,7 +254,7 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 	settings := &meshv1.Settings{}
 	if c.managed {
 		settings.ManagedNamespaces = []string{namespace}
-		add(scope.Mesh(), namespace, &meshv1.Telemetry{Namespace: namespace, AccessLogSuccessSampleRate: 100})
+		add(scope.Mesh(), namespace, &meshv1.Telemetry{Namespace: namespace, AccessLogSuccessSampleRate: 100, EmitStatsPod: c.podStats.Load()})
 	}
 	port, ipv6Port := &meshv1.Port{Port: servicePort, Http: true}, &meshv1.Port{Port: servicePort, Http: true}
 	selectedBy := map[string]*meshv1.Port{"web": port, "single": ipv6Port, "dual": ipv6Port}

@@ -12,9 +12,9 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/nftables"
 
@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/netns"
@@ -119,10 +120,26 @@ func (r addressRig) hasEgressTable() bool {
 	}) == nil
 }
 
+func (r addressRig) awaitCounts() {
+	r.t.Helper()
+	r.await(r.t, "the connections in top", func() error {
+		var traffic inspect.Traffic
+		err := r.inspect.Get(r.t.Context(), inspect.TrafficPath, &traffic)
+		return errors.Join(err, expect(slices.ContainsFunc(traffic.Series, func(s inspect.Series) bool {
+			return s.Flow == inspect.Flow{Client: "shop/client", Host: "db.sql.test", Port: 443, TCP: true} && s.Count == 4 && s.Open == 4
+		}), true))
+	})
+	const want = `envoy_aether_pod_connections_total{cluster="aether-egress/direct",destination_host="db.sql.test",destination_port="443",source_namespace="shop",source_pod="client"} 4`
+	page := must.OrPanic(get(&http.Client{}, r.config.MetricsAddress+inspect.MetricsPath))
+	must.NoError(r.t, expect(strings.Contains(page, want), true))
+}
+
 func TestEgressFollowsDNSAnswers(t *testing.T) {
 	dns, c := nameserver.Start(t), newCluster(t)
 	r := addressRig{&rig{node: newNode(t, c), cluster: c, stopServers: c.serve()}, dns}
 	r.client = netns.NewWith(t, r.config.NetnsDir, netns.DualStack)
+	c.podStats.Store(true)
+	r.config.MetricsAddress = "127.0.0.1:7020"
 	r.startAgent()
 	r.startEnvoy()
 	r.awaitHealth(t, health.Ready, "")
@@ -149,7 +166,6 @@ func TestEgressFollowsDNSAnswers(t *testing.T) {
 	r.alive(false, olderDenied, audited)
 
 	// Each new address works at once. Envoy would wait for the client at port 443, and then deny it.
-	start := time.Now()
 	for _, transport := range []string{"udp", "tcp"} {
 		r.host("db.sql.test")
 		r.host("relay.test")
@@ -158,7 +174,7 @@ func TestEgressFollowsDNSAnswers(t *testing.T) {
 			r.greeted(r.resolve(transport, family, "relay.test"), 3306)
 		}
 	}
-	t.Log("8 connections to new addresses took", time.Since(start))
+	r.awaitCounts()
 	byRange := r.greeted(ranged.IPv6, 443)
 	search := r.host("search.sql.test")
 	dns.Alias("search.shop.svc.test", "search.sql.test")

@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/netns"
 )
 
@@ -43,6 +44,7 @@ type upgrade struct {
 }
 
 func TestUpgrade(t *testing.T) {
+	dns := nameserver.Start(t)
 	c := newCluster(t)
 	u := &upgrade{rig: &rig{cluster: c}}
 	u.createAgents(newNode(t, c))
@@ -55,9 +57,11 @@ func TestUpgrade(t *testing.T) {
 	u.idle, u.tunnel = onOneConnection(t, u.client), onOneConnection(t, u.client)
 	must.NoError(t, errors.Join(post(u.idle, serviceAddress())(), post(u.tunnel, addressOf(u.web, probePort))()))
 
-	good, evil := database(t), database(t)
-	c.schedule("client", mesh.Policies{Egress: &mesh.Egress{Allow: []mesh.Outside{{Host: good.IP.String() + "/32"}}}}.Encode)
+	good, named, evil := database(t), database(t), database(t)
+	dns.Set("db.test", named.IP.String())
+	c.schedule("client", mesh.Policies{Egress: &mesh.Egress{Allow: []mesh.Outside{{Host: good.IP.String() + "/32"}, {Host: "*.test", ByAddress: true}}}}.Encode)
 	u.await(t, "the EgressPolicy", func() error { return errors.Join(u.denied(u.client, evil), u.query(u.client, good)) })
+	must.OrPanic(nameserver.Resolver(u.client, "udp").LookupNetIP(t.Context(), "ip4", "db.test.")) // no later agent sees this answer
 
 	h2 := clientIn(u.client, true)
 	h2.Transport.(*http.Transport).Protocols = unencryptedHTTP2()
@@ -66,6 +70,7 @@ func TestUpgrade(t *testing.T) {
 		post(clientIn(u.web, false), serviceAddress()), post(clientIn(u.client, false), addressOf(u.web, probePort)),
 		post(u.tunnel, addressOf(u.web, probePort)), func() error { return strict(u.web) },
 		func() error { return errors.Join(u.denied(u.client, evil), u.query(u.client, good)) },
+		func() error { return u.query(u.client, named) },
 	)
 	ok := t.Run("the successor waits for a pod that it cannot serve", u.blockedSuccessor) &&
 		t.Run("the old agent resumes while the successor is down", u.failedSuccessor) &&

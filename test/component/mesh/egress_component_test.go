@@ -351,6 +351,7 @@ func TestEgressTelemetry(t *testing.T) {
 	r := newEgressRig(t, plan.Config{})
 	policy := allowing(mesh.Outside{Host: "api.good.test"})
 	mysql, evil := r.good.Listen(t, ":3306"), r.evil.IP.String()
+	r.setPolicies(policy)
 	calls := func(want string) {
 		t.Helper()
 		got := []string{
@@ -365,7 +366,6 @@ func TestEgressTelemetry(t *testing.T) {
 	live := livestats.New(r.plane.Client, slog.New(slog.DiscardHandler))
 	_, err := live.Read(t.Context())
 	must.NoError(t, err)
-	r.setPolicies(policy)
 	r.setTelemetry(&meshv1.Telemetry{Namespace: "shop", AccessLogsEnabled: true, AccessLogSuccessSampleRate: 100, EmitStatsPod: true})
 	client, server := r.connect(at(r.good.IP, 3306), mysql)
 	calls("good good closed 403 closed 403")

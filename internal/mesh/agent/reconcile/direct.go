@@ -17,6 +17,7 @@ const maxPooled = 32
 // DirectPod is a pod whose outside connections can skip Envoy.
 type DirectPod struct {
 	Namespace, Name, Sandbox, Identity string
+	EmitsStats                         bool // its namespace has per-pod metrics
 	Tracker                            *direct.Tracker
 }
 
@@ -26,7 +27,7 @@ func (r *Reconciler) DirectPods() (pods []DirectPod) {
 	defer r.mu.Unlock()
 	for _, p := range r.pods {
 		if t := p.tracker(); t != nil {
-			pods = append(pods, DirectPod{Namespace: p.Namespace, Name: p.Name, Sandbox: p.SandboxID, Identity: p.Identity, Tracker: t})
+			pods = append(pods, DirectPod{Namespace: p.Namespace, Name: p.Name, Sandbox: p.SandboxID, Identity: p.Identity, EmitsStats: r.planner.EmitsPodStats(p.Namespace), Tracker: t})
 		}
 	}
 	return pods

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/warning"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 )
 
 func TestDestinationsCountTowardTheQuota(t *testing.T) {
@@ -65,4 +68,17 @@ func TestRotatingAddressesRarelyUpdateAPod(t *testing.T) {
 			t.Errorf("%d updates in %d minutes", updates, minutes)
 		}
 	})
+}
+
+func TestAStoredAuditKeepsItsFilterChains(t *testing.T) {
+	r := &Reconciler{c: Config{StateFile: filepath.Join(t.TempDir(), "pods.json")}}
+	const state = `{"app": {"egressListening": true, "egress": {"mode": "Audit", "allow": [{"host": "a.test"}], "audits": ["1"], "audit": "1"}}}`
+	must.NoError(t, os.WriteFile(r.c.StateFile, []byte(state), 0o600))
+	e := r.load()["app"].Egress
+	if e.IsEnforced() || len(e.Former) != 1 || len(e.Audits) != 1 || e.Allow[0].Host != "0.0.0.0/0" || e.Next(nil) != e {
+		t.Errorf("got %+v, want a stable state that keeps all connections", e)
+	}
+	if next := e.Next(&mesh.Egress{Allow: e.Former}); len(next.Audits)+len(next.Former) > 0 {
+		t.Errorf("enforcement keeps audited connections: %+v", next)
+	}
 }
