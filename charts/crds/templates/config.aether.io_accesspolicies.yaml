@@ -965,12 +965,14 @@ spec:
                 || !has(r.jwt.issuers) || r.jwt.issuers.all(i, self.jwt.providers.exists(p,
                 p.issuer == i))) && (!has(r.notJWT) || !has(r.notJWT.issuers) || r.notJWT.issuers.all(i,
                 self.jwt.providers.exists(p, p.issuer == i))))'
-            - message: a port of plaintextPorts cannot have a rule with http or grpc,
-                because the mesh does not read plaintext requests; serve those callers
-                on a separate port, or remove http and grpc
+            - message: a port of plaintextPorts cannot have a rule with http, grpc,
+                jwt, notJWT or action External, because the mesh does not read plaintext
+                requests; serve those callers on a separate port, or remove those
+                conditions
               rule: '!has(self.plaintextPorts) || !has(self.rules) || self.rules.all(r,
-                !has(r.ports) || !has(r.http) && !has(r.grpc) || !self.plaintextPorts.exists(p,
-                p.port in r.ports))'
+                !has(r.ports) || !has(r.http) && !has(r.grpc) && !has(r.jwt) && !has(r.notJWT)
+                && r.action != ''External'' || !self.plaintextPorts.exists(p, p.port
+                in r.ports))'
           status:
             description: AccessPolicyStatus is the observed state of an AccessPolicy
               or an EgressPolicy.
