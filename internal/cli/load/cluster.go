@@ -44,6 +44,7 @@ func readCluster(ctx context.Context, i *instance.Instance, o Options) (*Input, 
 	in.readSettings(ctx)
 	if !o.WithoutPods {
 		in.Documents = append(in.Documents, in.pods(ctx)...)
+		in.readCallers(ctx)
 	}
 	if !o.SystemKnown {
 		in.readSystem(ctx, i)
@@ -88,7 +89,9 @@ func (in *Input) foreignObjects(ctx context.Context) ([]analyze.Document, error)
 		}
 		return items
 	}
-	collections, err := loader.ForeignCollections(list(loader.CRDs()))
+	crds := list(loader.CRDs())
+	in.addCallers(loader.CRDs().Kind, crds)
+	collections, err := loader.ForeignCollections(crds)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +106,7 @@ func (in *Input) foreignObjects(ctx context.Context) ([]analyze.Document, error)
 }
 
 // pods returns a document for each pod that has a reserved port, if a Namespace among the documents is managed.
-// A failure is only reported, because the user's RBAC role may predate this check.
+// It also sets Config.Pods. A failure is only reported, because the user's RBAC role may predate this check.
 func (in *Input) pods(ctx context.Context) (out []analyze.Document) {
 	managed := func(d analyze.Document) bool {
 		return d.Key.Kind == object.Namespace && d.Object != nil && d.Object.GetLabels()[mesh.ManagedLabel] == "true"
@@ -112,15 +115,17 @@ func (in *Input) pods(ctx context.Context) (out []analyze.Document) {
 		return nil
 	}
 	err := in.cluster.VisitPods(ctx, metav1.NamespaceAll, func(p *corev1.Pod) {
+		in.Config.Pods = append(in.Config.Pods, analyze.Summarize(p))
 		if pods := analyze.ReadPods(object.Key{Kind: object.Pod, Namespace: p.Namespace, Name: p.Name}, "spec", p); pods != nil {
 			out = append(out, analyze.Document{Pods: pods})
 		}
 	})
+	in.Config.PodsListed = err == nil
 	if apierrors.IsForbidden(err) {
 		err = &remote.PermissionError{Verb: "list", Resource: "pods"}
 	}
 	if err != nil {
-		in.Config.Unlisted[object.Pod] = err.Error() + "; container ports that the mesh reserves may go unreported"
+		in.Config.Unlisted[object.Pod] = err.Error() + "; container ports that the mesh reserves may go unreported" + callersUnreported
 	}
 	return out
 }
@@ -139,6 +144,7 @@ func (in *Input) readSettings(ctx context.Context) {
 	in.settings = s
 	in.Config.ExcludedRuntimeClasses = s.ExcludedRuntimeClasses
 	in.Config.DefaultAccess = cmp.Or(in.Config.DefaultAccess, s.MeshAccess)
+	in.Config.NoPlaintextPorts = s.NoPlaintextPorts
 	limits := analyze.DefaultLimits() // they apply to absent flags; the controller does not start with malformed ones
 	limits.SharedOnly = s.SharedOnly
 	if memory, err := resource.ParseQuantity(s.SharedMemory); err == nil {

@@ -25,7 +25,7 @@ type Options struct {
 	// Config holds the settings that the caller knows. Loading sets ControllerName and Now, and adds the settings of an
 	// instance. With SystemKnown, no controller is contacted.
 	analyze.Config
-	// WithoutPods skips the list of a cluster's pods, which only the check for reserved ports needs.
+	// WithoutPods skips the lists of a cluster's pods and their callers, which only some findings need.
 	WithoutPods bool
 	// WithIngressNginx also reads the controllers of ingress-nginx from a cluster, which lists all its workloads.
 	WithIngressNginx bool

@@ -49,6 +49,12 @@ func (a *analysis) lintAccessPolicy(k object.Key, o *configv1.AccessPolicy) {
 	for i, r := range o.Spec.Rules {
 		a.lintAccessRule(k, fmt.Sprintf("spec.rules[%d]", i), r, services)
 	}
+	for i, e := range o.Spec.PlaintextPorts {
+		service, target := forwardedElsewhere(services, e.Port)
+		if service != "" {
+			a.report(k, code.AccessServicePort, fmt.Sprintf("spec.plaintextPorts[%d].port", i), "Service %s forwards port %d to the pods' port %d; list that port", service, e.Port, target)
+		}
+	}
 	if len(p.Deny) > 0 && !p.Audit {
 		a.lintShadowedRules(k, p)
 		a.lintRollback(k, p)

@@ -20,6 +20,7 @@ func TestPoliciesThatSelectPods(t *testing.T) {
 		denyDefault = "---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {aether.io/managed: 'true', aether.io/default-access: deny}}}\n"
 		web         = "action: Allow, from: [{namespace: web}]"
 		backend     = "spec.rules[0].backendRefs[0]"
+		strict      = "warning AET3233 spec.rules"
 	)
 	policy := func(kind, name, spec string) string {
 		if !strings.Contains(spec, "podSelector") {
@@ -40,12 +41,12 @@ func TestPoliciesThatSelectPods(t *testing.T) {
 		"invalid selector":         {egress("podSelector: {matchExpressions: [{operator: Exists, key: " + strings.Repeat("a.", 130) + "io/a}]}"), "error AET3201 spec.podSelector.matchExpressions[0]"},
 		"invalid mode":             {gateway + access("mode: audit"), "error " + string(code.SchemaViolation) + " spec.mode"},
 		"allowed caller outside":   {access("rules: [{"+web+"}]") + fmt.Sprintf(outside, "web"), "warning AET3203 spec.rules[0].from[0].namespace"},
-		"denied caller outside":    {access("rules: [{action: Deny, from: [{namespace: web}]}]") + fmt.Sprintf(outside, "web"), ""},
-		"denied Service port":      {service + access("rules: [{action: Deny, ports: [80]}]"), "warning AET3204 spec.rules[0].ports[0]"},
+		"denied caller outside":    {access("rules: [{action: Deny, from: [{namespace: web}]}]") + fmt.Sprintf(outside, "web"), strict},
+		"denied Service port":      {service + access("rules: [{action: Deny, ports: [80]}]"), strict + "; warning AET3204 spec.rules[0].ports[0]"},
 		"gateway not allowed":      {gateway + access("rules: [{"+web+"}]"), "warning AET3205 " + backend},
 		"gateway audited":          {gateway + denyDefault + access("mode: Audit"), "info AET3205 " + backend},
-		"gateway and Deny of port": {gateway + access("rules: [{action: Deny, ports: [22]}]"), ""},
-		"gateway denied":           {gateway + access("rules: [{action: Deny, from: [{namespace: aether-system}]}]"), "warning AET3205 " + backend},
+		"gateway and Deny of port": {gateway + access("rules: [{action: Deny, ports: [22]}]"), strict},
+		"gateway denied":           {gateway + access("rules: [{action: Deny, from: [{namespace: aether-system}]}]"), "warning AET3205 " + backend + "; " + strict},
 		"gateway and default":      {gateway + denyDefault, "warning AET3205 " + backend},
 		"gateway allowed":          {gateway + denyDefault + access("rules: [{action: Allow, from: [{namespace: '*'}]}]"), ""},
 		"requests in TLS":          {service + access("rules: [{"+web+", ports: [8080, 443], grpc: [{service: a.B}]}]"), "warning AET3207 spec.rules[0].ports[1]"},
@@ -57,7 +58,7 @@ func TestPoliciesThatSelectPods(t *testing.T) {
 		"other accounts":           {access("rules: [{" + web + "}, {action: Deny, from: [{namespace: web, serviceAccount: a}]}]"), ""},
 		"audited Deny":             {access("mode: Audit, rules: [{" + web + "}, {action: Deny}]"), ""},
 		"short form":               {short("podSelector: {matchLabels: {tier: a}}, allow: [{from: [{namespace: web}]}]"), "info AET3209 spec.rules[0]"},
-		"short form, other pods":   {short("podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}]}]"), ""},
+		"short form, other pods":   {short("podSelector: {matchLabels: {app: db}}, allow: [{from: [{namespace: web}]}]"), strict},
 		"short form, other port":   {short("allow: [{from: [{namespace: web}], ports: [80]}]"), ""},
 		"null http":                {access("rules: [{" + web + ", ports: [80], http: null}]"), "error AET0012 spec.rules[0].http"},
 		"null paths":               {access("rules: [{" + web + ", ports: [80], http: [{methods: [GET], paths: null}]}]"), "error AET0012 spec.rules[0].http[0].paths"},

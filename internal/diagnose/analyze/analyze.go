@@ -50,6 +50,12 @@ type Config struct {
 	ExcludedRuntimeClasses []string
 	// DefaultAccess is the Helm value mesh.defaultAccess. Empty means unknown.
 	DefaultAccess mesh.DefaultAccess
+	// NoPlaintextPorts means that the Helm value mesh.allowPlaintextPorts is false.
+	NoPlaintextPorts bool
+	// Pods and Callers come from a cluster. PodsListed means that Pods has all of them.
+	Pods       []Workload
+	PodsListed bool
+	Callers    []Caller
 	// Limits holds the installation's restrictions. Nil means the defaults.
 	Limits *Limits
 	// Unlisted maps each kind that could not be listed to the error. Complete does not apply to these
@@ -102,6 +108,7 @@ type Document struct {
 	Foreign  *foreign.Object  // set for an unsupported kind that targets other objects
 	Pods     *Pods            // set for a Pod or a pod template that has a reserved port
 	Workload *Workload        // set for a Pod or a pod template in a file, and for a controller of ingress-nginx
+	Callers  []Caller         // set for a webhook, an APIService or a monitor in a file
 	StandIn  object.Object    // set for an invalid policy that selects pods; the controller applies it instead
 	Skipped  bool             // the document stands for a file that holds no manifest
 }
@@ -184,6 +191,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lint()
 	a.lintTargets()
 	a.lintContainerPorts(documents)
+	a.lintSelectedPods(documents)
 	return &Translation{
 		Findings: a.sorted(), Verdicts: append(a.controllerVerdicts(), a.verdicts()...), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents,
 		Workloads: a.workloads, Config: a.c, analysis: a,

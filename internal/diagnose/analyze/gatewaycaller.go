@@ -67,6 +67,7 @@ func gatewayDenial(s *corev1.Service, proxies key.Name, policies []podpolicy.Pol
 		allowed = allowed || slices.ContainsFunc(p.Allow, func(r mesh.Rule) bool {
 			return mesh.Rule{Principals: r.Principals}.Matches(mesh.Call{Identity: identity}, false)
 		})
+		allowed = allowed || opensTargetPort(p, s)
 		if !p.Selects(s.Spec.Selector) {
 			continue
 		}
@@ -82,6 +83,20 @@ func gatewayDenial(s *corev1.Service, proxies key.Name, policies []podpolicy.Pol
 		return ""
 	}
 	return fmt.Sprintf("no AccessPolicy allows the Gateway's proxies to call Service %s; allow {namespace: %s, serviceAccount: %s}", s.Name, proxies.Namespace, proxies.Name)
+}
+
+// opensTargetPort reports whether a policy's plaintextPorts may open all ports of a Service to every caller.
+func opensTargetPort(p podpolicy.Policy, s *corev1.Service) bool {
+	for i := range s.Spec.Ports {
+		target := TargetPort(&corev1.Pod{}, &s.Spec.Ports[i]) // 0 for a name
+		opens := func(e podpolicy.PlaintextPort) bool {
+			return !e.HasCIDRs() && (target == 0 || target == int32(e.Port()))
+		}
+		if !slices.ContainsFunc(p.Plaintext, opens) {
+			return false
+		}
+	}
+	return len(s.Spec.Ports) > 0
 }
 
 // ProxyAccount returns the ServiceAccount of a Gateway's proxies, or false if it has none.

@@ -20,7 +20,11 @@ func (t *Translation) PodPolicies(kind object.Kind, namespace, trustDomain strin
 func (a *analysis) podPolicies(kind object.Kind, namespace, trustDomain string) (list []podpolicy.Policy) {
 	for k, d := range a.documents {
 		if k.Kind == kind && k.Namespace == namespace && (d.Object != nil || d.StandIn != nil) {
-			list = append(list, compilePodPolicy(d, trustDomain))
+			p := compilePodPolicy(d, trustDomain)
+			if a.c.NoPlaintextPorts {
+				p = p.WithoutPlaintext()
+			}
+			list = append(list, p)
 		}
 	}
 	slices.SortFunc(list, func(x, y podpolicy.Policy) int { return strings.Compare(x.Name, y.Name) })

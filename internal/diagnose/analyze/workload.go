@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"aether.io/aether/internal/model/mesh"
@@ -15,6 +16,27 @@ import (
 type Workload struct {
 	Owner object.Key
 	Pod   *corev1.Pod // has the namespace and name of Owner
+}
+
+// Summarize returns the fields of a cluster's pod that the checks of policies read. Its Owner is the pod's controller,
+// so that replicas share their findings.
+func Summarize(p *corev1.Pod) Workload {
+	owner := object.Key{Kind: object.Pod, Namespace: p.Namespace, Name: p.Name}
+	if ref := metav1.GetControllerOf(p); ref != nil {
+		owner.Kind, owner.Name = object.Kind(ref.Kind), ref.Name
+	}
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: owner.Namespace, Name: owner.Name, Labels: p.Labels},
+		Spec:       corev1.PodSpec{HostNetwork: p.Spec.HostNetwork, RuntimeClassName: p.Spec.RuntimeClassName, ServiceAccountName: p.Spec.ServiceAccountName},
+		Status:     corev1.PodStatus{Phase: p.Status.Phase},
+	}
+	if scrape := p.Annotations[scrapeAnnotation]; scrape != "" {
+		pod.Annotations = map[string]string{scrapeAnnotation: scrape, scrapePortAnnotation: p.Annotations[scrapePortAnnotation]}
+	}
+	for _, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
+		pod.Spec.Containers = append(pod.Spec.Containers, corev1.Container{Image: c.Image, Ports: c.Ports})
+	}
+	return Workload{Owner: owner, Pod: pod}
 }
 
 // PodQuery selects unfinished pods. An empty field matches all of them.

@@ -104,30 +104,11 @@ func (a *attempt) decideAccess(in delivery, p pod, port uint32) {
 	a.addDecision(d, p)
 }
 
-func (a *attempt) decidePlaintext(d *Decision, why string, s podPolicies, sum podpolicy.Access, byDefault namespaceDefault) {
-	refused := func(cause string) Ruling {
-		return Ruling{Verdict: Denied, Reason: Plaintext, Message: fmt.Sprintf("%s, and the destination refuses plaintext because of %s", why, cause)}
-	}
-	cause := func(s podPolicies) string {
-		return cmp.Or(report.Abbreviate(s.names()), "its default ("+byDefault.source+")")
-	}
-	switch labels, _ := a.namespaceLabels(s.namespace); {
-	case mesh.IsStrict(labels):
-		d.Ruling = refused(fmt.Sprintf("the label %s of Namespace/%s", mesh.MTLSLabel, s.namespace))
-	case sum.Rules != nil:
-		d.Ruling = refused(cause(s.enforced()))
-	default:
-		if d.Ruling = (Ruling{Verdict: Allowed, Reason: Plaintext, Message: why + ", and the destination accepts plaintext"}); sum.Audit != nil {
-			d.withAudit(refused(cause(s)))
-		}
-	}
-}
-
 // accessRuling explains how rules, the sum of the policies, decide a call. applied is the default if it applies.
 func (t *tracer) accessRuling(s podPolicies, rules *mesh.Rules, call mesh.Call, applied mesh.DefaultAccess, byDefault namespaceDefault) Ruling {
 	allowed, name := rules.Decide(call)
 	var allowing *Ruling // Decide does not name the rules that allow whole ports
-	for _, p := range s.list {
+	for _, p := range podpolicy.ResolvePlaintext(s.list) {
 		if i := slices.IndexFunc(p.Deny, func(r mesh.Rule) bool { return r.Name == name }); i >= 0 {
 			return t.denyRuling(s.key(p), p, p.Deny[i], call)
 		}

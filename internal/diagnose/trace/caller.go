@@ -73,6 +73,7 @@ func (a *attempt) callingPods(from object.Key) ([]pod, error) {
 
 // identify sets the caller, and returns why it has no identity, or "". It has one if any of its pods is in the mesh.
 func (a *attempt) identify(from object.Key, pods []pod) (plaintext string, err error) {
+	a.callerPods = pods
 	first := pods[0].Pod
 	if a.Caller = (&Caller{Object: from.String()}); from.Kind == object.Pod {
 		a.Caller.Object = pods[0].Owner.String()

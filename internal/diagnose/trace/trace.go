@@ -76,6 +76,8 @@ type attempt struct {
 	backends  map[string]key.Service // by Outcome.Backend
 	routed    []key.Service          // the backends of the routes of a Service
 
+	callerPods []pod // empty for a Gateway
+
 	triedIngresses map[object.Key]bool
 	triedFields    map[ingressField]bool
 	triedHosts     map[string]bool // the virtual hosts

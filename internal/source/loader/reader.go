@@ -188,6 +188,7 @@ func (r *Reader) decode(ctx context.Context, doc *manifest.Document) analyze.Doc
 		}
 	} else {
 		d.Workload, d.Pods = readPods(doc.Raw)
+		readCallers(&d, doc.Raw)
 	}
 	for _, f := range found {
 		d.Problems = append(d.Problems, analyze.LoadProblem{

@@ -1,0 +1,14 @@
+apiVersion: config.aether.io/v1
+kind: AccessPolicy
+metadata: {name: cart, namespace: shop}
+spec:
+  podSelector: {matchLabels: {app: cart}}
+  rules: [{action: Deny, from: [{namespace: web}], ports: [8080]}]
+#### fixed
+apiVersion: config.aether.io/v1
+kind: AccessPolicy
+metadata: {name: cart, namespace: shop}
+spec:
+  podSelector: {matchLabels: {app: cart}}
+  rules: [{action: Deny, from: [{namespace: web}], ports: [8080]}]
+  plaintextPorts: [{port: 9090}]
