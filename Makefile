@@ -257,6 +257,10 @@ long-pods-test: cluster-programs ## run the pod tests that are too slow for CI (
 database-test: ## run Redis with Sentinel, etcd and PostgreSQL through the mesh (after cluster-up)
 	$(CLUSTER_TEST) -run '^TestMeshCarriesDatabases$$' $(TESTFLAGS) ./test/e2e/mesh
 
+.PHONY: lockdown-test
+lockdown-test: ## lock down a namespace with Prometheus, a webhook, psql and ssh (after cluster-up)
+	$(CLUSTER_TEST) -run '^TestLockDownKeepsRealPrograms$$' $(TESTFLAGS) ./test/e2e/mesh
+
 .PHONY: mesh-upgrade-test
 mesh-upgrade-test: ## keep a PostgreSQL session, a gRPC stream and a WebSocket open through agent upgrades (after cluster-up)
 	$(CLUSTER_TEST) -run '^TestConnectionsOutliveMeshUpgrades$$' ./test/e2e/mesh $(TESTFLAGS)

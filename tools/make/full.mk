@@ -22,7 +22,7 @@ isolated-%:
 
 .PHONY: long-installed-test
 long-installed-test:
-	@$(call on-new-cluster,mesh-upgrade-test database-test node-test demo-mesh spire-test)
+	@$(call on-new-cluster,mesh-upgrade-test database-test lockdown-test node-test demo-mesh spire-test)
 
 .PHONY: long-pods-stage
 long-pods-stage:

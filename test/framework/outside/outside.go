@@ -32,6 +32,22 @@ func IP(name string) string { return network.IPv4.NodeAddress(hosts[name]).Strin
 // on 443, and a server-first protocol on 3306. It returns the CA of their certificates.
 func Start(t *testing.T) *keypair.Pair {
 	t.Helper()
+	return StartHosts(t).CA
+}
+
+// Hosts is the running outside hosts.
+type Hosts struct {
+	CA     *keypair.Pair
+	Zone   *nameserver.Zone // outside.test
+	spaces map[network.Node]netns.Namespace
+}
+
+// Namespace returns the network namespace of api.outside.test or other.outside.test.
+func (h Hosts) Namespace(name string) netns.Namespace { return h.spaces[hosts[name]] }
+
+// StartHosts is like [Start], for a test that adds servers or changes DNS records.
+func StartHosts(t *testing.T) Hosts {
+	t.Helper()
 	ca, spaces := keypair.Authority(t, "outside", nil), map[network.Node]netns.Namespace{}
 	for name, node := range hosts {
 		spaces[node] = newHost(t, node)
@@ -61,7 +77,7 @@ func Start(t *testing.T) *keypair.Pair {
 	for name := range hosts {
 		zone.Set(name, IP(name))
 	}
-	return ca
+	return Hosts{CA: ca, Zone: zone, spaces: spaces}
 }
 
 // newHost returns a network namespace on the cluster's bridge.
