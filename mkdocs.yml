@@ -141,6 +141,7 @@ nav:
           - reference/empty-fields.md
           - reference/accesspolicy.md
           - reference/accesspolicy-auth.md
+          - reference/plaintext-ports.md
           - reference/egresspolicy.md
           - reference/suggest.md
           - reference/gatewayparameters.md
