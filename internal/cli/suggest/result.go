@@ -81,6 +81,10 @@ func (r *Result) addAccess(s *Survey, w *workload, meta metav1.ObjectMeta) {
 	seen, n := w.traffic(), notes{}
 	open := s.cluster.plaintextPorts(seen.Plaintext, n)
 	rules := s.cluster.accessRules(seen.Calls, open, n)
+	if len(rules) == 0 && len(open) > 0 {
+		rules = append(rules, isolatingRule(open))
+		n.add("The Allow rule allows no more than plaintextPorts. Without it, the policy would not restrict the other ports in the mesh.")
+	}
 	policy := &configv1.AccessPolicy{TypeMeta: typeOf("AccessPolicy"), ObjectMeta: meta, Spec: configv1.AccessPolicySpec{
 		PodSelector: w.owners[0].selector, Mode: configv1.PolicyModeAudit, Rules: rules, PlaintextPorts: open,
 	}}
