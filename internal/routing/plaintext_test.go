@@ -34,7 +34,7 @@ func TestForbiddenPlaintextPortsOpenNothing(t *testing.T) {
 	r.apply(labelNamespace("shop", "true", ""), change(scheduledPod("shop", "db"), object.Pod))
 	r.applyPolicy("db", `{podSelector: {}, plaintextPorts: [{port: 81}], allow: [{from: [{namespace: web}]}]}`)
 	r.requireReasons("db", "Accepted Protected PlaintextPortsForbidden")
-	want := &meshv1.Workload{Uid: "shop-db", Namespace: "shop", Name: "db", Identity: "spiffe://example.org/ns/shop/sa/db", KnowsRules: true}
+	want := &meshv1.Workload{Uid: "shop-db", Namespace: "shop", Name: "db", Identity: "spiffe://example.org/ns/shop/sa/db", KnowsRules: true, KnowsExtensions: true}
 	granting(&meshv1.Grant{Principal: "spiffe://example.org/ns/web/sa/"})(want)
 	node, _ := scope.Node("node-1")
 	requireRecord(r, node, want.GetUid(), want)
