@@ -144,6 +144,7 @@ nav:
           - reference/plaintext-ports.md
           - reference/egresspolicy.md
           - reference/suggest.md
+          - reference/policy-audit.md
           - reference/gatewayparameters.md
           - reference/meshconfig.md
           - reference/configuration.md

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"flag"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,6 +16,8 @@ import (
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/load"
+	"aether.io/aether/internal/cli/policyaudit"
+	"aether.io/aether/internal/cli/suggest"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/controller/propagation"
@@ -44,6 +47,15 @@ func outputs() map[string]any {
 	request := compare.Request{Method: "GET", RedactedURL: "https://a.example/", HeaderNames: []string{"origin"}, Sources: []string{"Ingress/shop/web"}}
 	gaps := []compare.Gap{{Source: "GRPCRoute/shop/cart", Message: "m"}}
 	return map[string]any{
+		"policy-audit": policyaudit.Report{
+			Result: policyaudit.Denials, Policies: []string{"EgressPolicy/shop/web"}, Pods: 1, Gaps: []string{"g"}, Notes: []string{"n"},
+			Entries: []policyaudit.Entry{{
+				Effect: "Denied", Reason: "r", Namespace: "shop", Kind: "EgressPolicy", Policies: []string{"web"}, Pods: []string{"web-1"},
+				Call:  policyaudit.Call{Protocol: "http", Caller: "10.0.0.9", CallerPod: "a/b", Method: "GET", Path: "/", Host: "a.example", SentName: "b.example", Port: 80},
+				Count: 2, First: at, Last: at, Open: true, Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")},
+				Add: suggest.Addition{AllowClusterPods: true}, Notes: []string{"n"},
+			}},
+		},
 		"analyze": []analyze.Finding{{
 			Code: code.MeshUnknown, Severity: code.Error, Object: "MeshConfig/aether-system/default", Path: "spec.proxy.accessLogEnabled", File: "mesh.yaml", Line: 7, Message: "is not known",
 		}, {

@@ -14,7 +14,7 @@ import (
 )
 
 func policyCommand() *cobra.Command {
-	return group("policy", "Suggest AccessPolicies and EgressPolicies from live traffic", policySuggestCommand())
+	return group("policy", "Suggest and audit AccessPolicies and EgressPolicies with live traffic", policySuggestCommand(), policyAuditCommand())
 }
 
 // suggestOptions holds the options of the "policy suggest" command.

@@ -80,6 +80,9 @@ func (c *Cluster) AddService(s *corev1.Service) {
 	}
 }
 
+// PodAt returns the namespace/name of the pod with an address, or "".
+func (c *Cluster) PodAt(ip netip.Addr) string { return c.pods[ip] }
+
 // Describe returns an address, with the name of its pod if that is known.
 func (c *Cluster) Describe(ip netip.Addr) string {
 	if pod := c.pods[ip]; pod != "" {
@@ -88,8 +91,8 @@ func (c *Cluster) Describe(ip netip.Addr) string {
 	return ip.String()
 }
 
-// isWatchedPod reports whether allowClusterPods covers an address.
-func (c *Cluster) isWatchedPod(ip netip.Addr) bool {
+// IsWatchedPod reports whether allowClusterPods covers an address.
+func (c *Cluster) IsWatchedPod(ip netip.Addr) bool {
 	namespace, _, found := strings.Cut(c.pods[ip], "/")
 	return found && (len(c.settings.Watched) == 0 || slices.Contains(c.settings.Watched, namespace))
 }

@@ -39,7 +39,7 @@ func (c *Cluster) destinations(seen []observe.Outside, h hints, n notes) (d dest
 		switch ip := o.Address.Addr(); {
 		case o.Denied:
 			n.add("Left out: %s, which the enforced EgressPolicies do not list.", strings.Join(append([]string{o.Address.String()}, o.Names...), " "))
-		case c.isWatchedPod(ip):
+		case c.IsWatchedPod(ip):
 			pods = append(pods, c.pods[ip])
 		case c.services[ip] != "":
 			d.list = append(d.list, destination{address: o.Address})

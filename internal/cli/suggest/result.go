@@ -153,7 +153,7 @@ func (r *Result) addPlaintext(c *Cluster, workload string, callers []observe.Pla
 func (r *Result) Summary() string {
 	text := fmt.Sprintf("Suggested %d policies in audit mode for namespace %s.\n", len(r.documents), r.namespace) +
 		fmt.Sprintf("They cover only the period from %s to %s (%s).\n", stamp(r.from), stamp(r.to), r.to.Sub(r.from).Round(time.Second)) +
-		"Calls at other times are missing, and so are requests that had not ended, such as open gRPC streams and WebSockets.\n"
+		"Calls at other times are missing.\n"
 	for _, list := range []struct {
 		title string
 		notes notes

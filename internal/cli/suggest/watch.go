@@ -96,7 +96,7 @@ func (w *Watch) Run(ctx context.Context, duration time.Duration) *Result {
 	to := time.Now()
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastReadingTimeout)
 	defer cancel()
-	_ = run.Sleep(last, 2*hcm.CallLogWait) // last outlasts it
+	_ = run.Sleep(last, hcm.OpenCallInterval+2*hcm.CallLogWait) // Envoy reports the open streams meanwhile; last outlasts it
 	w.poll(last, true)
 	w.survey.cluster.Read(last, w.cluster, w.namespace)
 	w.findHostnames(last)

@@ -27,7 +27,7 @@ func (a *agent) setupRefusals() error {
 	}))
 }
 
-// readTraffic adds the refused plaintext connections, which Envoy does not see, to Envoy's traffic.
+// readTraffic adds the refused plaintext connections and the audited outside ones, which Envoy does not see, to Envoy's traffic.
 func (a *agent) readTraffic(ctx context.Context) (inspect.Traffic, error) {
 	traffic, err := a.LiveStats.Read(ctx)
 	if err != nil {
@@ -43,5 +43,6 @@ func (a *agent) readTraffic(ctx context.Context) (inspect.Traffic, error) {
 			traffic.Denials = append(traffic.Denials, inspect.Series{ID: id.Sum64(), Flow: flow, Count: n})
 		}
 	}
+	a.auditor.AddTraffic(&traffic)
 	return traffic, nil
 }

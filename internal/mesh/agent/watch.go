@@ -15,7 +15,8 @@ func (a *agent) setupWatch() (err error) {
 	node := watch.Node{Targets: a.reconciler.Targets, ProbeSources: a.kernel.ProbeSourcesOf}
 	config := watch.Config{
 		Node: node, Stream: a.reconciler.SetWatched, ClusterAddresses: a.reconciler.ClusterAddresses, Losses: a.CallLog.Losses, Log: a.c.Log,
-		OpenStreams: func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
+		BoundaryAddresses: a.reconciler.BoundaryAddresses,
+		OpenStreams:       func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
 	}
 	a.watcher = watch.New(config)
 	a.auditor, err = watch.NewAuditor(config, a.c.Metrics, a.wake.Send)

@@ -77,6 +77,8 @@ type Finding struct {
 	Addresses []netip.Addr `json:"addresses,omitempty"`
 	More      bool         `json:"more,omitempty"`
 	Names     []string     `json:"names,omitempty"` // see mesh.Connection.Resolved
+	// Endpoints holds the outside endpoints of the Service that was dialed.
+	Endpoints []netip.AddrPort `json:"endpoints,omitempty"`
 	// Confirmed means that Envoy has found a request denied under the current policies.
 	Confirmed bool `json:"confirmed,omitempty"`
 }

@@ -39,6 +39,7 @@ type Verdict struct {
 func (f Finding) Check(p mesh.Policies) Verdict {
 	verdicts := []Verdict{{}}
 	switch {
+	case len(f.Endpoints) > 0 && !p.EgressAudit.ExcludesService(f.Endpoints):
 	case f.Dial.Port != 0:
 		for _, c := range f.Connections() {
 			verdicts = append(verdicts, f.checkConnection(p.EgressAudit, c))
@@ -109,9 +110,9 @@ func (f Finding) checkCall(rules *mesh.Rules, c mesh.Call) Verdict {
 func assume(rules []mesh.Rule, hold bool) (out []mesh.Rule) {
 	for _, r := range rules {
 		plain := r
-		plain.Requests = nil
+		plain.Requests, plain.Check = nil, nil
 		for _, m := range r.Requests {
-			if hold || len(m.Headers) == 0 {
+			if hold || len(m.Headers) == 0 && !r.Check.IsCondition() {
 				m.Headers = nil
 				plain.Requests = append(plain.Requests, m)
 			}
@@ -154,6 +155,8 @@ func (f Finding) checkConnection(e *mesh.Egress, c mesh.Connection) Verdict {
 	mayMatchName := !d.Direct && slices.ContainsFunc(e.Allow, func(o mesh.Outside) bool { return o.IsName() && (o.Port == 0 || o.Port == c.Port) })
 	pinned := isPinned(e, c, d)
 	switch {
+	case len(f.Endpoints) > 0 && !d.Allowed:
+		return Verdict{EffectDenied, "the Service has an endpoint outside the cluster that no CIDR allows", true}
 	case f.Old && mayMatchName:
 		return Verdict{EffectUnknown, "the connection is older than the audit, so its hostname was not seen" + reconnect, false}
 	case f.Dial.Sent == SentUnreadable && mayMatchName:

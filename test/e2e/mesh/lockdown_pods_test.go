@@ -4,15 +4,42 @@ package mesh_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 
+	"aether.io/aether/internal/cli/policyaudit"
+	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/outside"
 	"aether.io/aether/test/framework/traffic"
 )
+
+// checkAudit requires a complete record with exactly some denials, each as its protocol, peer and port.
+func (r rig) checkAudit(t *testing.T, want []string) {
+	t.Helper()
+	out := r.Aetherctl("policy", "audit", "--namespace", r.Namespace, "--output", "json", "--fail-on", "never")
+	var report policyaudit.Report
+	must.NoError(t, json.Unmarshal([]byte(out), &report))
+	var got []string
+	for _, e := range report.Entries {
+		switch {
+		case e.Effect == observe.EffectUnknown, e.Effect == observe.EffectWarning: // outside connections from before the audit
+		case e.Protocol == "plaintext":
+			got = append(got, fmt.Sprint("plaintext ", e.Port))
+		default:
+			got = append(got, fmt.Sprint(e.Protocol, " ", e.Caller+e.Host, " ", e.Port))
+		}
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, slices.Sorted(slices.Values(want))) || len(report.Gaps) > 0 {
+		t.Errorf("the audit must list %q and no gap:\n%s", want, out)
+	}
+}
 
 // The test follows docs/guides/mesh-lockdown.md under traffic.
 func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
@@ -44,8 +71,8 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 
 	suggested := r.Aetherctl("policy", "suggest", "--namespace", r.Namespace, "--duration", "10s")
 	t.Log(suggested)
-	if !strings.Contains(suggested, r.pod("legacy")) || !strings.Contains(suggested, api) || strings.Contains(suggested, "cidrs:") {
-		t.Errorf("the output must name the caller without an identity, and the outside host by its name")
+	if !strings.Contains(suggested, "plaintextPorts:") || !strings.Contains(suggested, api) || strings.Contains(suggested, "cidrs:") {
+		t.Errorf("the output must open a port for the caller without an identity, and list the outside host by its name")
 	}
 	apply := func(policies string) {
 		t.Helper()
@@ -55,12 +82,13 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 	unseen := r.open(front, r.ServiceAddress("backup", "90"))
 	apply(suggested)
 	unseen.check(t, "in audit mode")
+	denials := []string{"tcp " + r.identity("front") + " 9090"}
+	r.checkAudit(t, denials)
 
-	// In audit mode, new calls succeed and are counted.
-	plaintext := traffic.StartFrom(t, r.from("legacy"), web, "server", traffic.Fresh)
+	// In audit mode, new calls succeed and are counted and listed.
 	newCaller, newPath := request{dial: backup, address: web}, request{dial: front, address: web, path: "/admin"}
 	newHost := request{dial: traffic.WithTLS(byName, ca, "other.outside.test"), address: "other.outside.test:443"}
-	for _, q := range []request{newCaller, newPath, newHost} {
+	for _, q := range []request{newCaller, newPath, newHost, {dial: r.from("legacy"), address: web}} {
 		if _, _, err := q.send(t.Context()); err != nil {
 			t.Errorf("audit mode breaks a request to %s%s: %v", q.address, q.path, err)
 		}
@@ -69,7 +97,7 @@ func TestPodsLongLockDownLosesNoRequest(t *testing.T) {
 	r.awaitMetric("aether_access_audited_total", r.identity("front"), "} 1\n")
 	r.awaitMetric("aether_egress_audited_total", r.pod("front"), "other.outside.test", "} 1\n")
 	r.awaitMetric("aether_agent_plaintext_audited_total", r.pod("server"))
-	plaintext.Stop(t)
+	r.checkAudit(t, append(denials, "http "+r.identity("backup")+" 8080", "http "+r.identity("front")+" 8080", "plaintext 8080", "tls other.outside.test 443"))
 
 	apply(strings.ReplaceAll(suggested, "mode: Audit", "mode: Enforce"))
 	r.label(mesh.DefaultAccessLabel + "=deny")

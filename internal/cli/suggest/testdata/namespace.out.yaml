@@ -1,6 +1,6 @@
 # Suggested 6 policies in audit mode for namespace shop.
 # They cover only the period from 2026-01-02T03:04:00Z to 2026-01-02T03:09:00Z (5m0s).
-# Calls at other times are missing, and so are requests that had not ended, such as open gRPC streams and WebSockets.
+# Calls at other times are missing.
 #
 # These callers had no identity. Enforced AccessPolicies will refuse them until they join the mesh:
 #   192.0.2.1 called port 8080 of Deployment web

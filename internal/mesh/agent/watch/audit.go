@@ -101,9 +101,13 @@ func (a *Auditor) step(ctx context.Context) (again time.Time) {
 	now, targets := time.Now(), a.c.Targets()
 	audited := only(targets, Target.isAudited)
 	edited := a.setPods(targets, now)
-	a.inbound.set(ctx, only(audited, func(t Target) bool { return t.Plaintext && t.Owner }))
-	a.outbound.set(ctx, only(audited, func(t Target) bool { return t.Policies.EgressAudit != nil && t.Owner }))
+	tapped := append(a.justDeleted(now), audited...)
+	a.inbound.set(ctx, only(tapped, func(t Target) bool { return t.Plaintext && t.Owner }))
+	a.outbound.set(ctx, only(tapped, func(t Target) bool { return t.Policies.EgressAudit != nil && t.Owner }))
 	a.lookUp(ctx, audited)
+	if edited {
+		a.cluster.expire()
+	}
 	a.checkDials(now.Add(-tick))
 	if edited || now.Sub(a.scanned) >= scanInterval {
 		a.scan(ctx, now)
@@ -115,6 +119,16 @@ func (a *Auditor) step(ctx context.Context) (again time.Time) {
 		return time.Time{}
 	}
 	return now.Add(tick)
+}
+
+// justDeleted returns the pods whose taps stay open for a moment, because the kernel batches their last packets.
+func (a *Auditor) justDeleted(now time.Time) (targets []Target) {
+	for _, p := range a.pods {
+		if now.Sub(p.deleted) < tick/2 {
+			targets = append(targets, p.target)
+		}
+	}
+	return targets
 }
 
 func only(targets []Target, keep func(Target) bool) []Target {

@@ -33,8 +33,9 @@ type egress struct {
 
 type dial struct {
 	podtap.Dial
-	names []string // the pod's names for the address at the time
-	at    time.Time
+	names     []string // the pod's names for the address at the time
+	at        time.Time
+	endpoints []netip.AddrPort // see observe.Finding
 }
 
 func newEgress() *egress {
@@ -128,17 +129,21 @@ func (a *Auditor) checkDials(until time.Time) {
 		})
 		for _, d := range due {
 			a.cluster.refresh(d.Remote, d.at)
-			if !a.cluster.has(d.Remote) {
-				p.withEgress(func(e *egress) { p.addDial(e, d) })
-			}
+			d.endpoints = a.cluster.boundary.Services[d.Remote]
+			p.withEgress(func(e *egress) { p.addDial(e, d, &a.cluster) })
 		}
 	}
 }
 
-// addDial needs mu.
-func (p *auditedPod) addDial(e *egress, d dial) {
-	calls := e.findingOf(d)
-	if !d.Old && !p.target.Policies.Egress.Decide(calls.Connections()[0]).Allowed {
+// addDial ignores a connection that the enforced policies deny. The caller holds mu.
+func (p *auditedPod) addDial(e *egress, d dial, c *cluster) {
+	if c.isInside(p.target.Policies.EgressAudit, d.Remote) {
+		return
+	}
+	calls, enforced := e.findingOf(d), p.target.Policies.Egress
+	decision := enforced.Decide(calls.Connections()[0])
+	failed := !decision.Allowed || decision.Unverified && d.Sent == observe.SentUnknown // Envoy may have closed it
+	if failed && !d.Old && !c.isInside(enforced, d.Remote) {
 		return
 	}
 	switch {
@@ -170,6 +175,6 @@ func (e *egress) findingOf(d dial) observe.Finding {
 	}
 	return observe.Finding{
 		Subject: observe.Subject{Dial: observe.Dial{Host: host, Port: d.Remote.Port(), Opening: opening}, Old: d.Old},
-		Open:    true, Addresses: []netip.Addr{ip}, Names: names,
+		Open:    true, Addresses: []netip.Addr{ip}, Names: names, Endpoints: d.endpoints,
 	}
 }

@@ -130,7 +130,7 @@ func (p *auditedPod) add(calls observe.Finding, now time.Time) *finding {
 	if now.After(f.Last) {
 		f.Last = now
 	}
-	f.Names = calls.Names
+	f.Names, f.Endpoints = calls.Names, calls.Endpoints
 	f.Confirmed = f.Confirmed || calls.Confirmed
 	allPaths := addSamples(&f.Paths, calls.Paths, maxPaths)
 	allAddresses := addSamples(&f.Addresses, calls.Addresses, maxAddresses)

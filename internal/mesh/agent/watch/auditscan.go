@@ -39,7 +39,7 @@ func (a *Auditor) scan(ctx context.Context, now time.Time) {
 		p.addOpenPlaintext(open, now)
 		p.withEgress(func(e *egress) {
 			p.addOpenDials(e, open, now)
-			p.reviewDials(e, a.cluster.has)
+			p.reviewDials(e, &a.cluster)
 		})
 	}
 }
@@ -107,11 +107,11 @@ func (p *auditedPod) addOpenDials(e *egress, open []sockdiag.Connection, now tim
 }
 
 // reviewDials applies later knowledge of the addresses to the findings.
-func (p *auditedPod) reviewDials(e *egress, inside func(netip.AddrPort) bool) {
+func (p *auditedPod) reviewDials(e *egress, c *cluster) {
 	for s, f := range p.findings {
 		switch {
 		case len(f.Addresses) != 1:
-		case inside(netip.AddrPortFrom(f.Addresses[0], s.Dial.Port)):
+		case c.isInside(p.target.Policies.EgressAudit, netip.AddrPortFrom(f.Addresses[0], s.Dial.Port)):
 			p.remove(s)
 		default:
 			f.Names = e.names(f.Addresses[0], f.Names)

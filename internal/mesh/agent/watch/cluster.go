@@ -3,6 +3,8 @@ package watch
 import (
 	"net/netip"
 	"time"
+
+	"aether.io/aether/internal/model/mesh"
 )
 
 const (
@@ -21,24 +23,35 @@ func (s addressSet) has(to netip.AddrPort) bool {
 // cluster tells the destinations inside the cluster from the others. Listing them is costly and an audit lasts for
 // days, so it does that only on demand.
 type cluster struct {
-	list func() []netip.AddrPort
+	list         func() []netip.AddrPort
+	listBoundary func() mesh.BoundaryAddresses
 
 	listed      time.Time
+	boundary    mesh.BoundaryAddresses
 	now, before addressSet              // a pod can call an endpoint that has just been removed
 	outside     map[netip.AddrPort]bool // the destinations that a list from after their call has lacked
 }
 
 func newCluster(c Config) cluster {
-	return cluster{list: c.ClusterAddresses, outside: map[netip.AddrPort]bool{}}
+	return cluster{list: c.ClusterAddresses, listBoundary: c.BoundaryAddresses, outside: map[netip.AddrPort]bool{}}
 }
 
 func (c *cluster) has(to netip.AddrPort) bool { return c.now.has(to) || c.before.has(to) }
 
-// refresh prepares has for a destination that a pod has called at a time.
+// isInside reports whether policies do not apply to a destination.
+func (c *cluster) isInside(e *mesh.Egress, to netip.AddrPort) bool {
+	return e.IsInside(to, c.has(to), c.boundary)
+}
+
+// expire makes the next refresh list the addresses, which depend on the policies.
+func (c *cluster) expire() { c.listed = time.Time{} }
+
+// refresh prepares isInside for a destination that a pod has called at a time.
 func (c *cluster) refresh(to netip.AddrPort, at time.Time) {
 	known := c.has(to) || c.outside[to]
 	if at.Sub(c.listed) > clusterAge || !known && at.After(c.listed) {
 		c.listed = time.Now()
+		c.boundary = c.listBoundary()
 		c.before, c.now = c.now, addressSet{}
 		for _, a := range c.list() {
 			c.now[a] = true

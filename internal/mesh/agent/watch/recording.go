@@ -49,7 +49,8 @@ type recording struct {
 	pods     map[string]*pod
 	byIP     map[netip.Addr]*pod // keeps a deleted pod, because its last calls arrive late
 	inside   addressSet          // keeps all addresses that the cluster had during the watch
-	entries  map[string]int      // by kind
+	boundary mesh.BoundaryAddresses
+	entries  map[string]int // by kind
 	problems map[string]bool
 }
 
@@ -101,9 +102,10 @@ func (r *recording) follow(ctx context.Context) {
 }
 
 func (r *recording) readAddresses() {
-	addresses := r.c.ClusterAddresses()
+	addresses, boundary := r.c.ClusterAddresses(), r.c.BoundaryAddresses()
 	r.listed = time.Now()
 	r.locked(func() {
+		r.boundary = boundary
 		for _, a := range addresses {
 			r.inside[a] = true
 		}
@@ -243,7 +245,7 @@ func (r *recording) outside(p *pod) (list []observe.Outside) {
 			return cmp.Or(cmp.Compare(a.Sent, b.Sent), cmp.Compare(a.Name, b.Name))
 		})
 		switch {
-		case allows(to.Addr().String()):
+		case allows(to.Addr().String()), policies.Egress.IsInside(to, false, r.boundary):
 		case slices.ContainsFunc(o.Names, allows):
 			o.Names = slices.DeleteFunc(o.Names, func(name string) bool { return !allows(name) })
 		default:

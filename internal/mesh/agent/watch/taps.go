@@ -25,7 +25,7 @@ type Target struct {
 
 	// Policies is read-only, and nil until the pod's record arrives. The pointer changes only with the value.
 	Policies *mesh.Policies
-	Accepted bool // Envoy applies the pod's current AccessPolicies
+	Accepted bool // the pod's peers use mutual TLS, and Envoy applies its current AccessPolicies
 	Owner    bool // this agent owns the node
 	Resumed  bool // the pod was already audited when this process started
 	// Plaintext means that enforcing the pod's audited policies could refuse plaintext that it now accepts.

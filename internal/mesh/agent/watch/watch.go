@@ -37,8 +37,9 @@ type Config struct {
 	Losses      func(context.Context) (uint64, error) // see calllog.Server
 	OpenStreams func(context.Context) ([]mesh.OpenStream, error)
 	// ClusterAddresses returns the destinations that are not outside the cluster. Port 0 stands for all ports.
-	ClusterAddresses func() []netip.AddrPort
-	Log              *slog.Logger
+	ClusterAddresses  func() []netip.AddrPort
+	BoundaryAddresses func() mesh.BoundaryAddresses
+	Log               *slog.Logger
 }
 
 // Watcher holds the watches of a node. It is safe for concurrent use.

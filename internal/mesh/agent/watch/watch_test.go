@@ -42,11 +42,12 @@ func newNode() *node {
 			Targets:      func() []Target { return []Target{n.target} },
 			ProbeSources: func(sandbox.Sandbox) ([]netip.Addr, error) { return nil, netns.ErrGone },
 		},
-		Stream:           func(namespaces []string) { n.streamed.Store(int64(len(namespaces))) },
-		Losses:           func(context.Context) (uint64, error) { return n.losses, nil },
-		OpenStreams:      func(context.Context) ([]mesh.OpenStream, error) { return nil, nil },
-		ClusterAddresses: func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("10.96.0.1:0")} },
-		Log:              slog.New(slog.DiscardHandler),
+		Stream:            func(namespaces []string) { n.streamed.Store(int64(len(namespaces))) },
+		Losses:            func(context.Context) (uint64, error) { return n.losses, nil },
+		OpenStreams:       func(context.Context) ([]mesh.OpenStream, error) { return nil, nil },
+		ClusterAddresses:  func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("10.96.0.1:0")} },
+		BoundaryAddresses: func() mesh.BoundaryAddresses { return mesh.BoundaryAddresses{} },
+		Log:               slog.New(slog.DiscardHandler),
 	})
 	return n
 }

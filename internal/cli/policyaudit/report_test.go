@@ -1,0 +1,93 @@
+package policyaudit
+
+import (
+	"errors"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/cli/suggest"
+	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/test/framework/must"
+)
+
+func hour(n int) time.Time { return time.Date(2026, 1, 1, n, 0, 0, 0, time.UTC) }
+
+// cleanInput has a policy from 1:00, and a reading at 9:00.
+func cleanInput() Input {
+	settings := remote.Settings{TrustDomain: "td"}
+	return Input{
+		Settings: settings, Cluster: suggest.NewCluster(settings), Namespaces: map[string]map[string]string{"shop": nil},
+		Access: []*configv1.AccessPolicy{{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", CreationTimestamp: metav1.NewTime(hour(1))},
+			Spec:       configv1.AccessPolicySpec{Mode: configv1.PolicyModeAudit, PodSelector: configv1.PodSelector{MatchLabels: map[string]configv1.LabelValue{"app": "web"}}},
+			Status:     configv1.AccessPolicyStatus{Conditions: []metav1.Condition{{Type: "Accepted", Status: "True"}, {Type: "Applied", Status: "True"}}},
+		}},
+		Pods:   []Pod{{Namespace: "shop", Name: "web-1", UID: "1", Labels: map[string]string{"app": "web"}, Meshed: true}},
+		Agents: []Agent{{Record: observe.Audit{Started: hour(0), Time: hour(9), Pods: []observe.AuditedPod{{Namespace: "shop", Name: "web-1", UID: "1", Access: true}}}}},
+	}
+}
+
+func TestReport(t *testing.T) {
+	type changes []func(*Input)
+	deleted := func(name string, at int, s observe.Subject, labels ...string) func(*Input) {
+		return func(in *Input) {
+			in.Agents[0].Record.Pods = append(in.Agents[0].Record.Pods, observe.AuditedPod{
+				Namespace: "shop", Name: name, Labels: labels, Deleted: hour(at), Findings: []observe.Finding{{Subject: s, Count: 2, First: hour(at), Last: hour(at)}},
+			})
+		}
+	}
+	request := observe.Subject{Flow: observe.Flow{Identity: "spiffe://td/ns/a/sa/b", Port: 80, Kind: observe.HTTP, Method: "GET"}, Path: "/x"}
+	called := deleted("web-2", 2, request, "app=web")
+	scraped := deleted("web-2", 2, observe.Subject{Plaintext: observe.Plaintext{Source: netip.MustParseAddr("10.0.0.9"), Port: 80}}, "app=web")
+	allow := func(in *Input) {
+		in.Access[0].Spec.Rules = []configv1.AccessPolicyRule{{
+			Action: configv1.AccessAllow, From: []configv1.AccessSource{{Namespace: "a"}}, Ports: []int32{80}, HTTP: []configv1.HTTPAccess{{Methods: []string{"GET"}}},
+		}}
+	}
+	restarted := func(in *Input) { in.Agents[0].Record.Started = hour(3) }
+	lost := func(in *Input) { in.Agents[0].Record.Pods[0].Gaps = map[string]time.Time{"lost\x1b": hour(3)} }
+	for name, c := range map[string]struct {
+		changes changes
+		want    Result
+		text    string
+	}{
+		"no finding":            {nil, Clean, "denied nothing"},
+		"a rule is offered":     {changes{called}, Denials, "serviceAccount: b"},
+		"replicas are merged":   {changes{called, deleted("web-3", 4, request, "app=web")}, Denials, "4 times, first 2026-01-01T02:00:00Z, last 2026-01-01T04:00:00Z"},
+		"an edit allows a call": {changes{called, allow}, Clean, ""},
+		"an earlier audit":      {changes{deleted("web-2", 0, request, "app=web")}, Clean, ""},
+		"unknown labels":        {changes{deleted("web-2", 2, request)}, Incomplete, "labels are unknown"},
+		"plaintext":             {changes{scraped}, Denials, "- port: 80"},
+		"plaintext at a rule":   {changes{scraped, allow}, Denials, "would open nothing"},
+		"a restart":             {changes{restarted}, Incomplete, "no earlier record"},
+		"a new node":            {changes{restarted, func(in *Input) { in.Agents[0].NodeCreated = hour(3) }}, Clean, ""},
+		"a loss":                {changes{lost}, Incomplete, `lost\x1b`},
+		"a later period":        {changes{called, restarted, lost, func(in *Input) { in.Query.Since = time.Hour }}, Clean, ""},
+		"an old agent":          {changes{func(in *Input) { in.Agents[0].Err = inspect.ErrNoPage }}, Incomplete, "too old"},
+		"an unreachable agent":  {changes{func(in *Input) { in.Agents[0].Err = errors.New("timeout") }}, Incomplete, "timeout"},
+		"dropped records":       {changes{func(in *Input) { in.Agents[0].Record.Discarded = map[string]time.Time{"shop": hour(2)} }}, Incomplete, "overflow"},
+		"an unobserved pod":     {changes{func(in *Input) { in.Agents[0].Record.Pods[0].Access = false }}, Incomplete, "no agent reports"},
+		"an unmeshed pod":       {changes{func(in *Input) { in.Pods[0].Meshed = false }}, Incomplete, "outside the mesh"},
+		"a new generation":      {changes{func(in *Input) { in.Access[0].Generation++ }}, Incomplete, "is not yet"},
+		"not Applied":           {changes{func(in *Input) { in.Access[0].Status.Conditions[1].Status = "False" }}, Incomplete, "is not Applied"},
+		"no audited policy":     {changes{func(in *Input) { in.Access[0].Spec.Mode = "" }}, Incomplete, "no running pod is audited"},
+	} {
+		in := cleanInput()
+		for _, change := range c.changes {
+			change(&in)
+		}
+		var text strings.Builder
+		r := in.Report()
+		must.NoError(t, r.WriteText(&text))
+		if r.Result != c.want || !strings.Contains(text.String(), c.text) {
+			t.Errorf("%s: want %s with %q, got:\n%s", name, c.want, c.text, &text)
+		}
+	}
+}
