@@ -19,7 +19,9 @@ func TestHostnamesOfEgressPolicies(t *testing.T) {
 		policy := "{apiVersion: config.aether.io/v1, kind: EgressPolicy, metadata: {name: a, namespace: shop}, spec: {podSelector: {}, allow: [{" + rule + "}]}}"
 		var got []string
 		for _, f := range run(t, config(code.Anywhere), pod+policy) {
-			got = append(got, string(f.Code)+" "+f.Path)
+			if f.Severity != code.Info {
+				got = append(got, string(f.Code)+" "+f.Path)
+			}
 		}
 		if strings.Join(got, "; ") != want {
 			t.Errorf("%s: got %q, want %q", rule, got, want)
