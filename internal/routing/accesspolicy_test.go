@@ -234,3 +234,22 @@ func TestAccessPolicyStatus(t *testing.T) {
 	r.applyPolicy("all", `{podSelector: {}}`)
 	r.requireReasons("all", "Accepted MeshDisabled MeshDisabled")
 }
+
+func TestTheStatusNamesAPortThatOnlyARuleParses(t *testing.T) {
+	r, _ := newShop(t)
+	r.applyPolicy("db", `{podSelector: {}, mode: Audit, rules: [{action: Deny, ports: [8080], http: [{notMethods: [GET]}]}]}`)
+	for service, want := range map[string]bool{
+		`{spec: {selector: {app: db}, ports: [{name: http, port: 80, targetPort: 8080}]}}`:                                  false,
+		`{spec: {selector: {app: db}, ports: [{name: web, port: 8080}]}}`:                                                   true,
+		`{spec: {selector: {app: web}, ports: [{name: http, port: 8080}]}}`:                                                 true,
+		`{metadata: {labels: {aether.io/http: on-demand}}, spec: {selector: {app: db}, ports: [{name: http, port: 8080}]}}`: true,
+	} {
+		s := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}}
+		must.NoError(t, yaml.UnmarshalStrict([]byte(service), s))
+		r.apply(change(s, object.Service))
+		message := r.requireReasons("db", "Accepted Protected Progressing").Conditions[0].Message
+		if strings.Contains(message, "parse HTTP on port 8080") != want {
+			t.Errorf("%s: the message is %q", service, message)
+		}
+	}
+}

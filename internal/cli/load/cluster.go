@@ -142,6 +142,7 @@ func (in *Input) readSettings(ctx context.Context) {
 		in.Config.Mesh = analyze.MeshEnabled
 	}
 	in.settings = s
+	in.Config.MeshHTTP = s.MeshHTTP
 	in.Config.ExcludedRuntimeClasses = s.ExcludedRuntimeClasses
 	in.Config.DefaultAccess = cmp.Or(in.Config.DefaultAccess, s.MeshAccess)
 	in.Config.NoPlaintextPorts = s.NoPlaintextPorts

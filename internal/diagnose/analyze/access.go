@@ -55,6 +55,7 @@ func (a *analysis) lintAccessPolicy(k object.Key, o *configv1.AccessPolicy) {
 			a.report(k, code.AccessServicePort, fmt.Sprintf("spec.plaintextPorts[%d].port", i), "Service %s forwards port %d to the pods' port %d; list that port", service, e.Port, target)
 		}
 	}
+	a.lintConditions(k, o, p)
 	if len(p.Deny) > 0 && !p.Audit {
 		a.lintShadowedRules(k, p)
 		a.lintRollback(k, p)

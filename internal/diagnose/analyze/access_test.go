@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 )
 
@@ -51,6 +52,18 @@ func TestPoliciesThatSelectPods(t *testing.T) {
 		"gateway allowed":          {gateway + denyDefault + access("rules: [{action: Allow, from: [{namespace: '*'}]}]"), ""},
 		"requests in TLS":          {service + access("rules: [{"+web+", ports: [8080, 443], grpc: [{service: a.B}]}]"), "warning AET3207 spec.rules[0].ports[1]"},
 		"shadowed path":            {pair("{methods: [GET], paths: ['/a/{id}', /a/b/*]}", "{paths: [/a/*]}"), "warning AET3208 spec.rules[0]"},
+		"undeclared port":          {strings.Replace(service, "name: http,", "name: web,", 1) + pair("{paths: [/a]}", "{paths: [/b]}"), "warning AET3260 spec.rules[0].ports[0]"},
+		"port on demand":           {strings.Replace(service, "shop}", "shop, labels: {aether.io/http: on-demand}}", 1) + pair("{paths: [/a]}", "{paths: [/b]}"), "warning AET3260 spec.rules[0].ports[0]"},
+		"port without Service":     {service + access("rules: [{"+web+", ports: [8080, 9], grpc: [{service: a.B}]}]"), "warning AET3260 spec.rules[0].ports[1]"},
+		"all callers excluded":     {access("rules: [{" + web + ", notFrom: [{namespace: web}]}]"), "warning AET3261 spec.rules[0].notFrom"},
+		"all paths excluded":       {pair("{paths: [/a/b], notPaths: [/a/*]}", "{paths: [/b]}"), "warning AET3261 spec.rules[0].http[0].notPaths"},
+		"exempt caller":            {access("rules: [{" + web + "}, {action: Deny, notFrom: [{namespace: web, serviceAccount: a}]}]"), ""},
+		"exempt path":              {pair("{paths: [/a/*]}", "{notPaths: [/a/b]}"), ""},
+		"gateway excluded":         {gateway + access("rules: [{action: Allow, from: [{namespace: '*'}], notFrom: [{namespace: aether-system}]}]"), "warning AET3205 " + backend},
+		"header without values":    {pair("{headers: [{name: a}]}", "{paths: [/b]}"), "error " + string(code.SchemaViolation) + " spec.rules[0].http[0].headers[0]"},
+		"header of the mesh":       {pair("{headers: [{name: X-Envoy-A, values: [a]}]}", "{paths: [/b]}"), "error " + string(code.SchemaViolation) + " spec.rules[0].http[0].headers[0].name"},
+		"inner wildcard":           {pair("{headers: [{name: a, values: [a*b]}]}", "{paths: [/b]}"), "error " + string(code.SchemaViolation) + " spec.rules[0].http[0].headers[0].values[0]"},
+		"null notFrom":             {access("rules: [{" + web + ", notFrom: null}]"), "error AET0012 spec.rules[0].notFrom"},
 		"other method":             {pair("{paths: [/a]}", "{methods: [GET], paths: [/a]}"), ""},
 		"deeper paths":             {pair("{paths: [/a/*]}", "{paths: [/a, '/a/{id}']}"), ""},
 		"other segments":           {pair("{paths: ['/a/{id}']}", "{paths: [/a/id]}"), ""},
@@ -83,4 +96,11 @@ func TestStoredInvalidPolicyIsReportedWithItsEffect(t *testing.T) {
 			t.Errorf("%s: got %v, want one finding with %q", spec, list, want)
 		}
 	}
+}
+
+func aPrunedAllowRule(t *testing.T) []analyze.Finding {
+	t.Helper()
+	const rule = `"action": "Allow", "from": [{"namespace": "*"}]`
+	return run(t, config(code.Cluster), `{apiVersion: config.aether.io/v1, kind: AccessPolicy, spec: {podSelector: {}, rules: [{`+rule+`}]}, metadata: {name: a,
+  annotations: {kubectl.kubernetes.io/last-applied-configuration: '{"spec": {"rules": [{`+rule+`, "notFrom": [{"namespace": "web"}]}]}}'}}}`)
 }

@@ -48,6 +48,8 @@ type Config struct {
 	Mesh MeshState
 	// ExcludedRuntimeClasses names the RuntimeClasses whose pods stay outside the mesh. Only a cluster shows them.
 	ExcludedRuntimeClasses []string
+	// MeshHTTP is the Helm value mesh.http. Empty means declared.
+	MeshHTTP mesh.HTTPMode
 	// DefaultAccess is the Helm value mesh.defaultAccess. Empty means unknown.
 	DefaultAccess mesh.DefaultAccess
 	// NoPlaintextPorts means that the Helm value mesh.allowPlaintextPorts is false.

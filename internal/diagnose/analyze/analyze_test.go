@@ -92,6 +92,7 @@ var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
 	"AET1215":                aListenerOverQuota,
 	"AET2008":                routeOverQuota,
 	"AET3201":                anInvalidAccessPolicy,
+	code.AccessPruned:        aPrunedAllowRule,
 }
 
 // anInvalidAccessPolicy has a label key whose prefix is too long, which the CRD cannot check.

@@ -24,9 +24,15 @@ func (a *analysis) lintShadowedRules(k object.Key, p podpolicy.Policy) {
 func denyCovers(deny, allow mesh.Rule) bool {
 	grants, connections := allow.Grants(), mesh.Rule{Principals: deny.Principals, Ports: deny.Ports}
 	if slices.ContainsFunc(grants, func(g mesh.Grant) bool {
-		return !connections.Matches(mesh.Call{Identity: g.Principal, Port: g.Port}, true)
+		return !connections.Matches(mesh.Call{Identity: g.Principal, Port: g.Port}, true) || excludesSome(deny, g.Principal)
 	}) {
 		return false
+	}
+	if len(deny.Requests) > 0 { // samples prove nothing about an entry with exclusions or headers
+		deny.Requests = slices.DeleteFunc(slices.Clone(deny.Requests), func(m mesh.RequestMatch) bool { return len(m.NotMethods)+len(m.NotPaths)+len(m.Headers) > 0 })
+		if len(deny.Requests) == 0 {
+			return false
+		}
 	}
 	for _, m := range orElse(allow.Requests, mesh.RequestMatch{}) {
 		for _, method := range orElse(m.Methods, unlistedText) {

@@ -65,7 +65,7 @@ func gatewayDenial(s *corev1.Service, proxies key.Name, policies []podpolicy.Pol
 	identity, allowed := mesh.AccountIdentity(standInDomain, proxies.Namespace, proxies.Name), false
 	for _, p := range policies {
 		allowed = allowed || slices.ContainsFunc(p.Allow, func(r mesh.Rule) bool {
-			return mesh.Rule{Principals: r.Principals}.Matches(mesh.Call{Identity: identity}, false)
+			return mesh.Rule{Principals: r.Principals, NotPrincipals: r.NotPrincipals}.Matches(mesh.Call{Identity: identity}, false)
 		})
 		allowed = allowed || opensTargetPort(p, s)
 		if !p.Selects(s.Spec.Selector) {

@@ -42,7 +42,7 @@ func (a *analysis) runGraph() error {
 		PublishAddresses: append([]string{stubAddress}, asked...), PortOffset: a.c.PortOffset,
 		GatewayServices: !a.c.Standalone, Standalone: a.c.Standalone, Offline: !a.c.Live, WithoutPods: true, TrustFile: systemTrust, System: a.c.System,
 		SharedOnly: limits.SharedOnly, SharedMemory: limits.SharedMemory, SharedListeners: limits.SharedListeners, SharedCertificates: limits.SharedCertificates,
-		Mesh: a.c.Mesh != MeshDisabled, MeshMemory: limits.MeshMemory, TrustDomain: standInDomain,
+		Mesh: a.c.Mesh != MeshDisabled, MeshHTTP: a.c.MeshHTTP, MeshMemory: limits.MeshMemory, TrustDomain: standInDomain,
 	})
 	if err != nil {
 		return fmt.Errorf("create routing graph: %w", err)

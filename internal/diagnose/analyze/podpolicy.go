@@ -58,7 +58,12 @@ func invalidEffect(kind object.Kind, p podpolicy.Policy) string {
 
 // deniesAll reports whether a Deny rule matches all calls of a principal.
 func deniesAll(r mesh.Rule, principal string) bool {
-	return len(r.Requests) == 0 && r.Matches(mesh.Call{Identity: principal}, true)
+	return len(r.Requests) == 0 && r.Matches(mesh.Call{Identity: principal}, true) && !excludesSome(r, principal)
+}
+
+// excludesSome reports whether a rule excludes any identity of a principal.
+func excludesSome(r mesh.Rule, principal string) bool {
+	return shareCalls(mesh.Rule{Principals: r.NotPrincipals}, mesh.Rule{Principals: []string{principal}})
 }
 
 // RulePath returns the field path of a compiled rule in its policy, such as spec.rules[0].

@@ -30,6 +30,7 @@ func (a *attempt) callFor(o Outcome) mesh.Call {
 	if o.Path != "" {
 		call.Method, call.Upgrade = a.Request.Method, strings.Join(a.request.http.Values("upgrade"), ",")
 		call.Path, _, _ = strings.Cut(o.Path, "?")
+		call.Headers = a.headersFor(o)
 	}
 	if slices.Contains([]string{"h2c", "http", "tls"}, strings.ToLower(strings.Split(call.Upgrade, "/")[0])) { // the mesh ignores these
 		call.Upgrade = ""
@@ -95,6 +96,9 @@ func (a *attempt) decideAccess(in delivery, p pod, port uint32) {
 	if parsed := (&mesh.Access{Rules: sum.Rules, Audit: sum.Audit}).RequestPorts(); a.request.protocol == gatewayv1.TCPProtocolType && slices.Contains(parsed, port) {
 		a.note("a rule has http or grpc for port %d, so the mesh parses it and breaks protocols other than HTTP and TLS; use an http URL to trace a request", port)
 	}
+	if in.plaintext == "" {
+		d.doubt(a.headerDoubt(s.list, in.call))
+	}
 	if port == 0 && len(s.list) > 0 {
 		d.doubt("the input has no pod that gives the number of the named target port")
 	}
@@ -145,7 +149,7 @@ func (t *tracer) denyRuling(k object.Key, p podpolicy.Policy, r mesh.Rule, call 
 	switch v := call.Visibility(); {
 	case v == mesh.Opaque && len(r.Requests) > 0:
 		message += ", because the mesh cannot read the requests in " + describeOpaque(call)
-	case v == mesh.MethodOnly && slices.ContainsFunc(r.Requests, func(m mesh.RequestMatch) bool { return len(m.Paths) > 0 }):
+	case v == mesh.MethodOnly && slices.ContainsFunc(r.Requests, mesh.RequestMatch.ReadsPath):
 		message += ", because " + unclearPath
 	}
 	return t.ruleRuling(Denied, k, analyze.RulePath(r), message)
@@ -194,11 +198,18 @@ func mismatchOf(r mesh.Rule, call mesh.Call, deny bool) (field, matched string) 
 	if !part.Matches(call, deny) {
 		return fieldCaller, describePrincipals(r.Principals)
 	}
+	if r.Excludes(call.Identity) {
+		return fieldCaller, "callers other than " + describePrincipals(r.NotPrincipals)
+	}
 	if part.Ports = r.Ports; !part.Matches(call, deny) {
 		return fieldPort, "port " + listPorts(r.Ports)
 	}
 	if call.Visibility() == mesh.Opaque {
 		return fieldProtocol, "HTTP requests, which the mesh cannot read in " + describeOpaque(call)
+	}
+	field, matched = narrowedBy(r, call, deny)
+	if field != "" {
+		return field, matched
 	}
 	var methods, paths []string
 	var forPath []mesh.RequestMatch
@@ -232,7 +243,7 @@ func describePrincipals(principals []string) string {
 		_, account, _ := strings.Cut(principal, "/ns/")
 		namespace, name, _ := strings.Cut(account, "/sa/")
 		if names[i] = "ServiceAccount " + namespace + "/" + name; name == "" {
-			names[i] = "namespace " + namespace
+			names[i] = "namespace " + cmp.Or(namespace, "*")
 		}
 	}
 	return report.Abbreviate(names)

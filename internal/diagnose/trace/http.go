@@ -124,6 +124,7 @@ func (a *attempt) selectRule(entries []table.Entry, received simulate.Received) 
 			add(e, LowerPrecedence, "", preempted)
 		case best == nil:
 			best = e
+			a.routedRequest = &routedRequest{received.Request, e}
 			a.applyRule(e, actions)
 		case e.Origin.Kind != object.IngressParameters:
 			add(e, LowerPrecedence, "", a.advantage(best, e))

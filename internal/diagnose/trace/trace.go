@@ -76,7 +76,8 @@ type attempt struct {
 	backends  map[string]key.Service // by Outcome.Backend
 	routed    []key.Service          // the backends of the routes of a Service
 
-	callerPods []pod // empty for a Gateway
+	callerPods    []pod          // empty for a Gateway
+	routedRequest *routedRequest // nil unless a match of an HTTP route is selected
 
 	triedIngresses map[object.Key]bool
 	triedFields    map[ingressField]bool

@@ -23,6 +23,10 @@ const CallLog = "aether.call_log.enabled."
 // deny, and those that stay open (ADR 0092).
 const AuditLog = "aether.call_log.audited."
 
+// RecheckLog is like CallLog for a namespace whose AccessPolicies have just changed. It streams only the requests that
+// stay open (ADR 0053).
+const RecheckLog = "aether.call_log.rechecked."
+
 // The custom tags of a request in the call log. Connections have none, which would take memory in each filter chain.
 const (
 	CallDestination = "destination" // the application's address and port, also for a denied request
@@ -56,7 +60,8 @@ func (t telemetry) callLogger(p *wire.Packer) *accesslogv3.AccessLog {
 		customTag(CallAudit, "%DYNAMIC_METADATA("+rbacMetadata+":"+auditResult+")%"), customTag(CallAuditRule, "%DYNAMIC_METADATA("+rbacMetadata+":"+auditRule+")%"),
 	}
 	audited := all(percent(AuditLog+t.key, 0), anyOf(stillOpen(true), t.audited))
-	return logger(p, "envoy.access_loggers.http_grpc", anyOf(watched, audited), &grpclogv3.HttpGrpcAccessLogConfig{
+	rechecked := all(stillOpen(true), percent(RecheckLog+t.key, 0))
+	return logger(p, "envoy.access_loggers.http_grpc", anyOf(watched, audited, rechecked), &grpclogv3.HttpGrpcAccessLogConfig{
 		CommonConfig: common, AdditionalRequestHeadersToLog: []string{"content-type", "upgrade"},
 	})
 }

@@ -154,6 +154,9 @@ func (p Pod) gateKey(chain string) string { return "aether.access." + p.Sandbox 
 // setGates adds the runtime keys of the pod's gates. The gate of the open chain is open by default, and all
 // others are closed by default, so a stream that is gone needs no key.
 func (p Pod) setGates(gates map[string]bool) {
+	if p.Recheck {
+		gates[hcm.RecheckLog+p.Namespace] = true
+	}
 	streams := p.Access.Streams()
 	if !slices.ContainsFunc(streams, mesh.Stream.IsOpen) {
 		gates[p.gateKey(mesh.OpenChain)] = false

@@ -39,6 +39,7 @@ type Pod struct {
 	// HTTPPorts are parsed as HTTP even if the caller dialed the pod's IP, so that no caller can forge
 	// x-forwarded-client-cert there. Only TLS passes. They must be sorted. Changing them closes no connection.
 	HTTPPorts []uint32
+	Recheck   bool         // report the open requests; see [hcm.RecheckLog]
 	Strict    bool         // the pod refuses plaintext, so its application may trust that header
 	Access    *mesh.Access // the calls that the pod accepts
 	Egress    *Egress      // the outside destinations of the pod; nil omits the listeners for them

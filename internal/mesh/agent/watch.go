@@ -21,6 +21,7 @@ func (a *agent) setupWatch() (err error) {
 	a.watcher = watch.New(config)
 	a.auditor, err = watch.NewAuditor(config, a.c.Metrics, a.wake.Send)
 	a.CallLog.Subscribe(func(entries []calllog.Entry) {
+		a.reconciler.Recheck(entries)
 		a.watcher.Record(entries)
 		a.auditor.Record(entries)
 	})

@@ -20,6 +20,7 @@ type Pod struct {
 	// Leaving removes the outbound HTTP listener, so that Envoy closes its connections between requests.
 	// The other listeners stay.
 	Leaving bool
+	Recheck bool              // Envoy reports the pod's open requests
 	Strict  bool              // the pod refuses plaintext
 	Access  *mesh.Access      // the calls that the pod accepts; nil accepts all
 	Egress  *envoymesh.Egress // the outside destinations of the pod; nil omits the listeners for them
@@ -83,7 +84,7 @@ func (p *Planner) model(pod Pod) envoymesh.Pod {
 		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving, Strict: pod.Strict, Access: pod.Access, Egress: pod.Egress,
 		HTTPPorts: p.declared.httpPorts(podKey{pod.Namespace, pod.Name}),
 		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge, Slot: p.config.Slot,
-		ReceiveBuffer: p.config.ReceiveBuffer,
+		ReceiveBuffer: p.config.ReceiveBuffer, Recheck: pod.Recheck,
 	}
 }
 

@@ -39,9 +39,10 @@ const (
 	idOffset         = 4
 	inodeOffset      = 68
 
-	idSize       = 48 // inet_diag_sockid, which starts with the local port
-	peerOffset   = 20
-	cookieOffset = 40
+	idSize         = 48 // inet_diag_sockid, which starts with the local port
+	peerPortOffset = 2
+	peerOffset     = 20
+	cookieOffset   = 40
 
 	lastSentOffset      = 44  // tcpi_last_data_sent in tcp_info, in milliseconds
 	lastReceivedOffset  = 52  // tcpi_last_data_recv
@@ -76,6 +77,11 @@ type Socket struct {
 // Cookie returns the value of the socket option SO_COOKIE, which identifies the socket on its node.
 func (s *Socket) Cookie() uint64 {
 	return uint64(word(s.id[:], cookieOffset+4))<<32 | uint64(word(s.id[:], cookieOffset))
+}
+
+// Remote returns the address and port of the other end.
+func (s *Socket) Remote() netip.AddrPort {
+	return netip.AddrPortFrom(s.Peer.Unmap(), binary.BigEndian.Uint16(s.id[peerPortOffset:]))
 }
 
 // List returns Envoy's sockets in the IP families of a pod's addresses. otherPorts are those on which Envoy listens

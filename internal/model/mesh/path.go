@@ -58,7 +58,8 @@ func (p PathPattern) IsValid() bool {
 
 // Matches reports whether the pattern of an Allow or a Deny rule matches a clear path.
 func (p PathPattern) Matches(path string, deny bool) bool {
-	return whole(p.Expression(deny)).MatchString(path)
+	mayMatch := strings.Contains(strings.ToLower(path), strings.ToLower(p.Word())) // saves compiling the expression
+	return mayMatch && (string(p) == path || whole(p.Expression(deny)).MatchString(path))
 }
 
 // Expression returns the regular expression for the clear paths that the pattern of an Allow or a Deny rule matches.

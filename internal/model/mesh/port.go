@@ -39,3 +39,27 @@ func DeclaresHTTP(port *corev1.ServicePort) bool {
 	}
 	return false
 }
+
+// ParsesPort reports whether the Services of a pod make its node parse one of its ports as HTTP. targets reports
+// whether a Service port leads there, and carriage how that Service port is carried.
+func ParsesPort(services []*corev1.Service, targets func(*corev1.Service, *corev1.ServicePort) bool, carriage func(*corev1.Service, *corev1.ServicePort) Carriage) bool {
+	parsed := false
+	for _, s := range services {
+		if s.Spec.ClusterIP == corev1.ClusterIPNone || s.Spec.Type == corev1.ServiceTypeExternalName {
+			continue
+		}
+		for i := range s.Spec.Ports {
+			switch p := &s.Spec.Ports[i]; {
+			case !targets(s, p):
+			case DeclaresOpaque(p):
+				return false
+			case DeclaresHTTP(p) && carriage(s, p).IsHTTP():
+				parsed = true
+			}
+		}
+	}
+	return parsed
+}
+
+// ParsingEffects names the most common differences between a port that is parsed as HTTP and one that is not.
+const ParsingEffects = "unescaped UTF-8 in a URL then gets 400, a repeated Content-Length gets 502, and a login that is tied to a connection is lost"

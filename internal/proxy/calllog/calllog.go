@@ -29,9 +29,10 @@ import (
 // Entry is a request, or a TCP connection that the application has accepted.
 type Entry struct {
 	mesh.Call
-	Destination netip.Addr // the pod's address
-	GRPC        bool       // the request has a gRPC content type
-	Denied      bool       // an enforced AccessPolicy has denied the request
+	Source      netip.AddrPort // the other end of the connection that Envoy has accepted
+	Destination netip.Addr     // the pod's address
+	GRPC        bool           // the request has a gRPC content type
+	Denied      bool           // an enforced AccessPolicy has denied the request
 	// Audit is hcm.Allowed or hcm.Denied for a request that the policies in audit mode have checked at its Start.
 	Audit     string
 	AuditRule string // the Deny rule behind hcm.Denied, if there is one
@@ -129,9 +130,16 @@ func entryOf(common *logv3.AccessLogCommon) (e Entry, complete bool) {
 	if rule := tags[hcm.CallAuditRule]; e.Audit == hcm.Denied && rule != hcm.NoRule && rule != hcm.OtherRequests {
 		e.AuditRule = rule
 	}
+	e.Source = sourceOf(common)
 	e.Start = common.GetStartTime().AsTime()
 	e.Open = common.GetAccessLogType() == logv3.AccessLogType_DownstreamPeriodic
 	return e, err == nil && e.Identity != ""
+}
+
+func sourceOf(common *logv3.AccessLogCommon) netip.AddrPort {
+	remote := common.GetDownstreamRemoteAddress().GetSocketAddress()
+	ip, _ := netip.ParseAddr(remote.GetAddress()) // an invalid address matches no connection
+	return netip.AddrPortFrom(ip.Unmap(), uint16(remote.GetPortValue()))
 }
 
 func identityOf(common *logv3.AccessLogCommon) string {

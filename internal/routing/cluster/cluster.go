@@ -218,6 +218,18 @@ func (t *Clusters) tune(c *incremental.Node, k key.Service, port backend.Port) e
 	return out
 }
 
+// TargetPorts returns the numbers that the EndpointSlices of a Service have for one of its ports, in any order.
+func (t *Clusters) TargetPorts(c *incremental.Node, service key.Name, port string) (numbers []int32) {
+	for _, s := range t.slices.Each(c, service) {
+		for _, p := range s.Ports {
+			if p.Port != nil && *cmp.Or(p.Name, new("")) == port {
+				numbers = append(numbers, *p.Port)
+			}
+		}
+	}
+	return numbers
+}
+
 // computeSlice indexes an EndpointSlice by its Service.
 func (t *Clusters) computeSlice(c *incremental.Node, n key.Name) struct{} {
 	if o, exists := store.Get[*discoveryv1.EndpointSlice](t.entries, c, n.Object(object.EndpointSlice)); exists {

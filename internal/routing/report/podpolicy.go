@@ -40,6 +40,7 @@ type PodPolicy struct {
 	MeshEnabled bool
 	Exclusion   mesh.Exclusion         // why the policy's namespace is not in the mesh
 	Pods        map[string]SelectedPod // by name
+	NewlyParsed []uint32               // the ports that would be carried as TCP without a request rule
 
 	PlaintextForbidden bool // the policy has plaintextPorts, which the installation ignores
 }
@@ -61,7 +62,7 @@ func (p PodPolicy) Status() *configv1.AccessPolicyStatus {
 			applied = condition.False(configv1.AccessPolicyApplied, configv1.AccessPolicyReasonTooManyRules, "the policies of pod "+name+" have "+p.excess())
 		}
 	}
-	accepted := condition.True(configv1.AccessPolicyAccepted, configv1.AccessPolicyReasonAccepted, "the policy is valid")
+	accepted := condition.True(configv1.AccessPolicyAccepted, configv1.AccessPolicyReasonAccepted, "the policy is valid"+p.parsingNote())
 	if p.Problem != "" {
 		accepted = condition.False(configv1.AccessPolicyAccepted, configv1.AccessPolicyReasonInvalid,
 			"the policy "+p.invalidEffect()+" until it is fixed, and still isolates the pods that match the valid terms of its selector: "+p.Problem)
@@ -90,6 +91,17 @@ func (p PodPolicy) invalidEffect() string {
 		return "denies every call"
 	}
 	return "allows no caller"
+}
+
+func (p PodPolicy) parsingNote() string {
+	if len(p.NewlyParsed) == 0 {
+		return ""
+	}
+	var ports []string
+	for _, port := range p.NewlyParsed {
+		ports = append(ports, fmt.Sprintf("port %d", port))
+	}
+	return "; even in audit mode, it makes the mesh parse HTTP on " + Abbreviate(ports) + ", which would otherwise be carried as TCP: " + mesh.ParsingEffects
 }
 
 func (p PodPolicy) excess() string {

@@ -37,3 +37,7 @@ func (tr *translator) addRoutes(c route.Config) {
 		return none{}
 	}))
 }
+
+func (tr *translator) isRouted(c *incremental.Node, port key.Service) bool {
+	return tr.meshTables != nil && tr.meshTables.Routes.Len(c, port) > 0
+}

@@ -240,7 +240,10 @@ func (tr *translator) addCollections() {
 	tr.layers = rtds.New(s, rtds.Config{
 		ReleaseNamespace: tr.config.ReleaseNamespace, System: tr.config.System, Collector: tr.config.Collector,
 	}, tr.entries, tr.putOne)
-	tr.workloads = workload.New(s, workload.Config{Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, HTTP: tr.config.MeshHTTP, DefaultAccess: tr.config.MeshAccess, NoPlaintextPorts: tr.config.NoPlaintextPorts, Put: tr.putOne})
+	tr.workloads = workload.New(s, workload.Config{
+		Routed: tr.isRouted, TargetPorts: tr.clusters.TargetPorts, NoPlaintextPorts: tr.config.NoPlaintextPorts,
+		Namespaces: tr.namespaces, Layers: tr.layers, TrustDomain: tr.config.TrustDomain, HTTP: tr.config.MeshHTTP, DefaultAccess: tr.config.MeshAccess, Put: tr.putOne,
+	})
 
 	tr.ports.PinKeys(tr.envoyListener)
 	tr.forwards.PinKeys(tr.tcpProxy)

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/credential"
@@ -27,6 +30,8 @@ type View interface { //nolint:interfacebloat // see Translator
 	Lookup(t key.Table, host string) table.Lookup
 	// ServiceRoutes returns the routes of a Service port that apply to the meshed callers in a namespace.
 	ServiceRoutes(port key.Service, namespace string) map[object.Key]meshroute.Contribution
+	// Carriage returns how the mesh carries a Service port.
+	Carriage(s *corev1.Service, p *corev1.ServicePort) mesh.Carriage
 	// Forward returns the route for a TLS server name, which is empty for TCP and UDP.
 	Forward(t key.Table, serverName string) (Forward, bool)
 	// Clients returns the client certificate validation for a TLS server name.
@@ -104,6 +109,10 @@ func (v view) ServiceRoutes(port key.Service, namespace string) map[object.Key]m
 		return nil
 	}
 	return v.tr.meshTables.Lookup(v.c, port, namespace)
+}
+
+func (v view) Carriage(s *corev1.Service, p *corev1.ServicePort) mesh.Carriage {
+	return v.tr.workloads.Carriage(v.c, s, p)
 }
 
 // Forward is the route that serves a host of a layer 4 listener.

@@ -134,6 +134,7 @@ func (r *Records) PolicyStatus(c *incremental.Node, k object.Key) (report.Status
 	in.PlaintextForbidden = p.PlaintextForbidden
 	if namespaces.enabled {
 		in.Exclusion, in.Pods = namespaces.state.Get(c, k.Namespace).Exclusion, r.selected.All(c, k)
+		in.NewlyParsed = r.newlyParsed(c, k.Namespace, p, in.Pods)
 	}
 	return report.Status{Key: k, Generation: entry.Generation, UID: entry.UID, Value: in.Status(), Requirements: in.Requirements()}, true
 }

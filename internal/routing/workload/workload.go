@@ -28,6 +28,9 @@ import (
 
 // Config holds the inputs of the records. All fields but HTTP, DefaultAccess and NoPlaintextPorts are required.
 type Config struct {
+	Routed      func(*incremental.Node, key.Service) bool                        // a route is attached to the port
+	TargetPorts func(c *incremental.Node, service key.Name, port string) []int32 // by the name of a Service port
+
 	Namespaces    *Namespaces
 	Layers        *rtds.Layers // supplies the MeshConfig in effect, and the collector
 	TrustDomain   string
@@ -59,6 +62,8 @@ type Records struct {
 	selected    incremental.Group[object.Key, string, report.SelectedPod] // by policy and pod name
 	unavailable *incremental.Collection[object.Kind, bool]
 	clusterPods clusterPods
+
+	services incremental.Group[string, string, *corev1.Service] // those with a selector, by managed namespace and name
 }
 
 // New adds the collections to a graph. They publish nothing if the mesh is disabled.
@@ -76,6 +81,7 @@ func New(s *incremental.Graph, c Config) *Records {
 	c.Namespaces.entries.Root(object.Namespace, incremental.NewCollection(s, r.publishTelemetry))
 	c.Namespaces.entries.Root(object.Pod, incremental.NewCollection(s, r.publishWorkload))
 	r.clusterPods.claims.PinKeys(incremental.NewCollection(s, r.publishClusterPod))
+	c.Namespaces.entries.Root(object.Service, incremental.NewCollection(s, r.indexService))
 	r.changingPods.PinKeys(incremental.NewCollection(s, r.listChanging))
 	r.settings = incremental.NewCollection(s, r.publishSettings)
 	r.settings.Pin(none{})

@@ -184,3 +184,17 @@ func TestANarrowerPolicyIsAuditedBesideAnEnforcedOne(t *testing.T) {
 func audits(from, to *pod, protocol string) string {
 	return strings.Replace(denials(from, to, protocol, 1), "denied_total", "audited_total", 1)
 }
+
+func TestEnvoyAcceptsTheLargestConditions(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, plan.Config{})
+	front, to := r.pod("web", "front"), r.pod("shop", "cart")
+	to.serve(t, echoPort)
+	path, values := strings.Repeat("/{a}", 64), strings.Repeat(strings.Repeat("k", 255)+"*,", 16)
+	r.applyYAML(to, `{rules: [{action: Allow, from: [{namespace: web}], ports: [8080], http: [
+  {paths: ["`+path+`"], headers: [{name: a, notValues: [`+values+`]}, {name: X-Forwarded-Proto, notValues: ["*"]}]},
+  {notPaths: ["`+path+`"], headers: [{name: a, values: [`+values+`]}]}]}]}`)
+	c, target := front.client(t, false), to.address(echoPort)+strings.Repeat("/50%25-off", 63)+"/c%23"
+	c.gets(http.StatusForbidden, http.MethodGet, target, "x-forwarded-proto", "http")
+	c.get(target)
+}

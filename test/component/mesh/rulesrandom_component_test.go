@@ -58,6 +58,7 @@ type arrival struct {
 	client         string // address
 	port           int32
 	method, target string
+	headers        http.Header // including Host
 }
 
 func (s *lenientServer) record(a arrival) {
@@ -76,7 +77,8 @@ func (s *lenientServer) take() (seen []arrival) {
 func (s *lenientServer) listen(t *testing.T, p *pod, port int32) {
 	listener := p.Listen(t, fmt.Sprint(":", port))
 	h2 := &http.Server{Protocols: &http.Protocols{}, Handler: http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
-		s.record(arrival{q.RemoteAddr, port, q.Method, q.RequestURI})
+		q.Header.Set("Host", q.Host)
+		s.record(arrival{q.RemoteAddr, port, q.Method, q.RequestURI, q.Header})
 	})}
 	h2.Protocols.SetUnencryptedHTTP2(true)
 	t.Cleanup(func() { _ = h2.Close() })
@@ -104,9 +106,9 @@ func (s *lenientServer) serve(conn net.Conn, in *bufio.Reader, port int32) {
 			return
 		}
 		line, _ := text.ReadLine()
-		_, _ = text.ReadMIMEHeader()
+		headers, _ := text.ReadMIMEHeader()
 		parts := strings.Split(line+" ", " ")
-		s.record(arrival{conn.RemoteAddr().String(), port, parts[0], parts[1]})
+		s.record(arrival{conn.RemoteAddr().String(), port, parts[0], parts[1], http.Header(headers)})
 		_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 	}
 }
@@ -142,6 +144,7 @@ type trial struct {
 	from     *pod
 	address  string
 	port     int32
+	headers  http.Header
 }
 
 // No call may reach the application unless the reference allows it in every reading. A plain request must reach
@@ -174,7 +177,7 @@ func TestRulesAgreeWithAReference(t *testing.T) {
 		r.remove(to)
 	}
 	t.Log(outcomes)
-	for _, kind := range []string{"plain", "disguised", "upgrade", "TLS"} {
+	for _, kind := range []string{"plain", "disguised", "unclear headers", "upgrade", "TLS"} {
 		if outcomes[kind+" reached: true"] == 0 || outcomes[kind+" reached: false"] == 0 {
 			t.Errorf("the calls of kind %s do not have both outcomes", kind)
 		}
@@ -184,9 +187,10 @@ func TestRulesAgreeWithAReference(t *testing.T) {
 // run makes one call, and returns its kind.
 func (c trial) run(g generator) string {
 	method, path := pick(g, httpMethods...), g.plainPath(c.policies)
-	switch g.IntN(10) {
+	c.headers = g.plainHeaders()
+	switch g.IntN(12) {
 	case 0, 1, 2:
-		allowed := c.policies.allows(c.from, c.port, &target{method, readings(path)[0]})
+		allowed := c.policies.allows(c.from, c.port, &target{method, readings(path)[0], headerReadings(c.headers)[0]})
 		if status := c.request(g, method, path); (status == http.StatusOK) != allowed {
 			c.t.Errorf("%s %s gets status %d, but the reference allows it: %t", method, path, status, allowed)
 		}
@@ -205,6 +209,10 @@ func (c trial) run(g generator) string {
 		defer conn.Close()
 		_ = tls.Client(conn.Conn, &tls.Config{ServerName: "a"}).HandshakeContext(c.t.Context()) // the server closes the connection
 		return "TLS"
+	case 5, 6:
+		c.headers = g.unclearHeaders()
+		c.request(g, method, path)
+		return "unclear headers"
 	}
 	c.request(g, pick(g, method, method, strings.ToLower(method)), g.disguise(path, g.plainPath(c.policies)))
 	return "disguised"
@@ -216,17 +224,19 @@ func (c trial) request(g generator, method, path string) (status int) {
 	if g.IntN(4) == 0 && !strings.HasPrefix(path, "//") { // Go's client would read that as a host
 		h2 := c.from.client(c.t, true)
 		defer h2.CloseIdleConnections()
-		q := &http.Request{Method: method, URL: &url.URL{Scheme: "http", Host: c.address, Opaque: path + query}, Header: http.Header{}}
+		q := &http.Request{Method: method, URL: &url.URL{Scheme: "http", Host: c.address, Opaque: path + query}, Header: c.headers, Host: c.headers.Get("Host")}
 		if resp, err := h2.RoundTrip(q.WithContext(c.t.Context())); err == nil {
 			status = resp.StatusCode
 			_ = resp.Body.Close()
 		}
 	} else {
-		status = c.sendBytes(method+" "+pick(g, "", "", "", "http://a")+path+query+" HTTP/1.1\r\nHost: a\r\n\r\n", "")
+		var lines strings.Builder
+		must.NoError(c.t, c.headers.Write(&lines))
+		status = c.sendBytes(method+" "+pick(g, "", "", "", "http://"+c.headers.Get("Host"))+path+query+" HTTP/1.1\r\n"+lines.String()+"\r\n", "")
 	}
-	allowed, rule := c.rules.Decide(mesh.Call{Identity: c.from.identity, Port: uint32(c.port), Method: method, Path: path})
+	allowed, rule := c.rules.Decide(mesh.Call{Identity: c.from.identity, Port: uint32(c.port), Method: method, Path: path, Headers: c.headers})
 	if allowed && status == http.StatusForbidden || !allowed && status == http.StatusOK {
-		c.t.Errorf("%s %q gets status %d, but the rules allow it: %t (%s)", method, path, status, allowed, rule)
+		c.t.Errorf("%s %q with %q gets status %d, but the rules allow it: %t (%s)", method, path, c.headers, status, allowed, rule)
 	}
 	return status
 }
@@ -264,7 +274,9 @@ func checkArrivals(t *testing.T, seen []arrival, policies reference, callers []*
 		}
 		path, _, _ := strings.Cut(a.target, "?")
 		for _, segments := range readings(path) {
-			if !policies.allows(from, a.port, &target{strings.ToUpper(a.method), segments}) {
+			if slices.ContainsFunc(headerReadings(a.headers), func(headers map[string]string) bool {
+				return !policies.allows(from, a.port, &target{strings.ToUpper(a.method), segments, headers})
+			}) {
 				t.Errorf("%+v reaches the application, which may read it as %q", a, segments)
 				break
 			}

@@ -5,6 +5,7 @@ package mesh_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"net/url"
 	gopath "path"
 	"regexp"
@@ -24,6 +25,7 @@ type reference []configv1.AccessPolicySpec
 type target struct {
 	method   string
 	segments []string
+	headers  map[string]string // one value for each name in lower case
 }
 
 func (policies reference) allows(from *pod, port int32, q *target) bool {
@@ -51,7 +53,7 @@ func ruleApplies(rule configv1.AccessPolicyRule, from *pod, port int32, q *targe
 	}
 	deny := rule.Action == configv1.AccessDeny
 	switch {
-	case rule.From != nil && !slices.ContainsFunc(rule.From, isCaller), rule.Ports != nil && !slices.Contains(rule.Ports, port):
+	case slices.ContainsFunc(rule.NotFrom, isCaller), rule.From != nil && !slices.ContainsFunc(rule.From, isCaller), rule.Ports != nil && !slices.Contains(rule.Ports, port):
 		return false
 	case rule.HTTP == nil && rule.GRPC == nil:
 		return true
@@ -59,15 +61,45 @@ func ruleApplies(rule configv1.AccessPolicyRule, from *pod, port int32, q *targe
 		return deny
 	}
 	return slices.ContainsFunc(rule.HTTP, func(h configv1.HTTPAccess) bool {
-		return (h.Methods == nil || slices.Contains(h.Methods, q.method)) &&
-			(h.Paths == nil || slices.ContainsFunc(h.Paths, func(p configv1.AccessPath) bool { return fits(split(string(p)), q.segments) }))
+		isPath := func(p configv1.AccessPath) bool { return fits(split(string(p)), q.segments) }
+		return !slices.Contains(h.NotMethods, q.method) && !slices.ContainsFunc(h.NotPaths, isPath) && q.hasHeaders(h.Headers) &&
+			(h.Methods == nil || slices.Contains(h.Methods, q.method)) &&
+			(h.Paths == nil || slices.ContainsFunc(h.Paths, isPath))
 	}) || slices.ContainsFunc(rule.GRPC, func(g configv1.GRPCAccess) bool {
+		if !q.hasHeaders(g.Headers) {
+			return false
+		}
 		isMethod := len(q.segments) == 2 && (g.Methods == nil || slices.Contains(g.Methods, q.segments[1]))
 		if deny {
 			return len(q.segments) > 0 && q.segments[0] == g.Service && (isMethod || g.Methods == nil)
 		}
 		return q.method == "POST" && isMethod && q.segments[0] == g.Service
 	})
+}
+
+func (q *target) hasHeaders(conditions []configv1.HeaderAccess) bool {
+	for _, c := range conditions {
+		value := q.headers[strings.ToLower(c.Name)]
+		is := func(pattern configv1.AccessHeaderValue) bool {
+			matched, _ := gopath.Match(string(pattern), value)
+			return matched && value != ""
+		}
+		if c.Values != nil && !slices.ContainsFunc(c.Values, is) || slices.ContainsFunc(c.NotValues, is) {
+			return false
+		}
+	}
+	return true
+}
+
+// headerReadings returns the values that servers may take from a request: any element of a list, in either letter
+// case, and the host without its port, with or without a final dot.
+func headerReadings(h http.Header) (all []map[string]string) {
+	host, _, _ := strings.Cut(strings.ToLower(h.Get("Host")), ":")
+	for team := range strings.SplitSeq(strings.Join(h.Values("X-Team"), ","), ",") {
+		team = strings.TrimSpace(team)
+		all = append(all, map[string]string{"host": host, "x-team": team}, map[string]string{"host": strings.TrimSuffix(host, "."), "x-team": strings.ToLower(team)})
+	}
+	return all
 }
 
 func fits(pattern, segments []string) bool {
@@ -161,9 +193,50 @@ func (g generator) policy() (spec configv1.AccessPolicySpec) {
 			methods := []string{pick(g, httpMethods...)}
 			rule.HTTP = []configv1.HTTPAccess{pick(g, configv1.HTTPAccess{Paths: paths}, configv1.HTTPAccess{Paths: paths}, configv1.HTTPAccess{Methods: methods, Paths: paths}, configv1.HTTPAccess{Methods: methods})}
 		}
+		if g.IntN(2) == 0 {
+			g.narrow(&rule)
+		}
 		spec.Rules = append(spec.Rules, rule)
 	}
 	return spec
+}
+
+// narrow adds exclusions and header conditions.
+func (g generator) narrow(rule *configv1.AccessPolicyRule) {
+	rule.NotFrom = some(g, 1, func() configv1.AccessSource {
+		return configv1.AccessSource{Namespace: pick(g, "web", "shop"), ServiceAccount: pick(g, nil, new("front"))}
+	})
+	for i := range rule.GRPC {
+		rule.GRPC[i].Headers = some(g, 1, g.headerCondition)
+	}
+	for i := range rule.HTTP {
+		h := &rule.HTTP[i]
+		h.Paths = pick(g, nil, nil, h.Paths)
+		h.NotPaths = some(g, 2, g.pattern)
+		h.NotMethods = some(g, 1, func() string { return pick(g, httpMethods...) })
+		h.Headers = some(g, 2, g.headerCondition)
+	}
+}
+
+func (g generator) headerCondition() configv1.HeaderAccess {
+	name, patterns := "X-Team", []configv1.AccessHeaderValue{"red", "blue", "red*", "*-1", "*"}
+	if g.IntN(3) == 0 {
+		name, patterns = "Host", []configv1.AccessHeaderValue{"a", "b.example", "*.example", "b.*"}
+	}
+	two, one := []configv1.AccessHeaderValue{pick(g, patterns...), pick(g, patterns...)}, []configv1.AccessHeaderValue{pick(g, patterns...)}
+	return pick(g, configv1.HeaderAccess{Name: name, Values: two}, configv1.HeaderAccess{Name: name, NotValues: one}, configv1.HeaderAccess{Name: name, Values: two, NotValues: one})
+}
+
+// plainHeaders returns headers that have one reading.
+func (g generator) plainHeaders() http.Header {
+	return http.Header{"Host": {pick(g, "a", "a:80", "b.example", "C.example:8080")}, "X-Team": pick(g, nil, []string{""}, []string{"red"}, []string{"red-1"}, []string{"blue"})}
+}
+
+func (g generator) unclearHeaders() http.Header {
+	return http.Header{
+		"Host":   {pick(g, "a", "A.", "b.example", "b.example.:80", "a:1.example")},
+		"X-Team": some(g, 3, func() string { return pick(g, "", "red", "RED", "red-1", "blue", "green , red", "red\xff", "é-1") }),
+	}
 }
 
 func (g generator) pattern() configv1.AccessPath {
@@ -175,10 +248,10 @@ func (g generator) pattern() configv1.AccessPath {
 func (g generator) plainPath(policies reference) string {
 	word := func() string { return pick(g, words...) }
 	rule := pick(g, pick(g, policies...).Rules...)
-	if len(rule.HTTP) == 0 || len(rule.HTTP[0].Paths) == 0 || g.IntN(4) == 0 {
+	if len(rule.HTTP) == 0 || len(rule.HTTP[0].Paths)+len(rule.HTTP[0].NotPaths) == 0 || g.IntN(4) == 0 {
 		return pick(g, "/shop.cart/get", "/"+strings.Join(some(g, 3, word), "/"))
 	}
-	return strings.NewReplacer("{id}", word(), "/*", pick(g, "", "/"+word())).Replace(string(pick(g, rule.HTTP[0].Paths...)))
+	return strings.NewReplacer("{id}", word(), "/*", pick(g, "", "/"+word())).Replace(string(pick(g, slices.Concat(rule.HTTP[0].Paths, rule.HTTP[0].NotPaths)...)))
 }
 
 // disguise returns a path that some servers read as path, and others as one below decoy.
@@ -199,7 +272,7 @@ func (g generator) disguise(path, decoy string) string {
 			encoded = fmt.Sprintf(pick(g, "%%%02x", "%%%02X", "%%25%02x"), c[0])
 		}
 		path = pick(g, before+encoded+after, before+strings.ToUpper(c)+after, "/"+path, strings.Replace(path, "%C3%A9", pick(g, "é", "%c3%a9"), 1),
-			path+pick(g, "/", "/.", ";x", "%20", "%3F", "%23a", "%00", "/\xff", "%", "/%c0%ae"))
+			path+pick(g, "/", "/.", ";x", "%20", "%3F", "%23a", "%25", "%25-a", "%252fa", "%253f", "%00", "/\xff", "%", "/%c0%ae"))
 	}
 	return path
 }

@@ -35,6 +35,7 @@ func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies)
 	case old.Restricted && next.Rules == nil:
 		log.Info("no AccessPolicy applies to the pod any more")
 	}
+	p.replaceRules(old, next)
 	if access := p.Access.Next(next.Rules, next.Audit); access != p.Access {
 		p.Access, p.review = access, review{}
 	}

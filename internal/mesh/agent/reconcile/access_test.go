@@ -28,3 +28,15 @@ func TestOnlyAControllerThatKnowsRulesLiftsADefaultOfDeny(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAllowRuleThatAnOlderCRDHasPrunedAllowsNothing(t *testing.T) {
+	r, p := &Reconciler{c: Config{Log: slog.New(slog.DiscardHandler)}}, &pod{}
+	rule := mesh.Rule{Name: "p/rules[0]", Principals: []string{"spiffe://td/"}, NotPrincipals: []string{"spiffe://td/a"}}
+	r.setPolicies(p, &meshv1.Workload{KnowsRules: true, KnowsExtensions: true}, mesh.Policies{Rules: &mesh.Rules{Allow: []mesh.Rule{rule}}})
+	for _, current := range []bool{false, false, true} {
+		r.setPolicies(p, &meshv1.Workload{KnowsRules: true, KnowsExtensions: current}, mesh.Policies{Rules: &mesh.Rules{Grants: rule.Grants()}})
+		if allowed, _ := p.Access.Rules.Decide(mesh.Call{Identity: "spiffe://td/a", Port: 80}); allowed != current {
+			t.Errorf("with a current controller: %t; the caller is allowed: %t", current, allowed)
+		}
+	}
+}

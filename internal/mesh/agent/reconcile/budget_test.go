@@ -17,8 +17,13 @@ func TestGrantsOfANamespaceAreLimited(t *testing.T) {
 	add := func(namespace, name string, grants, former int) {
 		p := r.pod(name, time.Unix(int64(len(r.pods)), 0))
 		p.Namespace, p.Name, p.want.Listeners = namespace, name, lifecycle.AllListeners
-		p.Access = new(mesh.Access).Next(&mesh.Rules{Grants: make([]mesh.Grant, grants)}, nil)
+		rules := &mesh.Rules{}
+		for i := range grants {
+			rules.Grants = append(rules.Grants, mesh.Grant{Port: uint32(i + 1)})
+		}
+		p.Access = new(mesh.Access).Next(rules, nil)
 		p.Access.Former = make([]mesh.Stream, former)
+		p.Access.Narrowed = nil
 	}
 	expect := func(want map[string]string, warnings ...string) {
 		t.Helper()

@@ -56,7 +56,7 @@ func (r *Reconciler) planPods() {
 		if err := r.planner.SetPod(plan.Pod{
 			Sandbox: p.SandboxID, Netns: p.sandbox.NetNS.Path, Namespace: p.Namespace, Name: p.Name,
 			Identity: p.Identity, IP: ip, SecondIP: second, Leaving: p.want.Listeners == lifecycle.WithoutHTTP, Access: p.admitted,
-			Strict: p.Strict, Egress: p.egress.admitted,
+			Recheck: len(p.Replaced) > 0, Strict: p.Strict, Egress: p.egress.admitted,
 		}); err != nil {
 			p.planError = err.Error()
 		}

@@ -67,6 +67,10 @@ type progress struct {
 	Prunable []mesh.Rule `json:"prunable,omitempty"`
 	// EgressBoundary belongs to the enforced policies. Only the kernel applies it.
 	EgressBoundary mesh.Boundary `json:"egressBoundary,omitzero"`
+	// Replaced holds the earlier rules whose open requests have yet to be checked, oldest first.
+	Replaced []replacedRules `json:"replaced,omitempty"`
+	// AuditAccepted is when Envoy accepted the audited rules of Access; zero until then.
+	AuditAccepted time.Time `json:"auditAccepted,omitzero"`
 	// EgressListening means that Envoy has started the listeners for Egress in the sandbox.
 	EgressListening bool `json:"egressListening,omitempty"`
 	// EgressFailed means that it could not start them. The value stays until it has.

@@ -9,6 +9,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -82,6 +83,7 @@ type Reconciler struct {
 	steps    run.Signal
 	schedule podSchedule
 	served   atomic.Pointer[[]budget.Pod]
+	rechecks atomic.Pointer[map[netip.Addr]*recheck]
 	targets  atomic.Pointer[[]watch.Target]
 
 	mu sync.Mutex // guards the fields below; held throughout a step
@@ -178,6 +180,7 @@ func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now
 	next.add(r.findSandboxes(ctx, now))
 	next.add(r.advancePods(now))
 	r.applyCensus()
+	r.finishRechecks(now)
 	next.add(r.resolveEgress(ctx, now))
 	r.admitGrants()
 	r.planPods()
@@ -185,6 +188,7 @@ func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now
 	r.publishTargets()
 	next.add(r.configureEnvoy(ctx, now))
 	next.add(r.scheduleCensus(ctx, now))
+	next.add(r.publishRechecks(now))
 	r.configurePods()
 	r.answerFeeds(envoy)
 	r.save()
