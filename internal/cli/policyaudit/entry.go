@@ -175,5 +175,10 @@ func (in Input) plaintextAddition(r record, caller observe.Plaintext) suggest.Ad
 			return suggest.Addition{Notes: []string{"Add the caller to the mesh. An entry in plaintextPorts would open nothing, because " + port.Closed + "."}}
 		}
 	}
+	isolatesWithoutRules := func(p podpolicy.Policy) bool { return p.Isolates && len(p.Allow) == 0 }
+	if !add.IsEmpty() && slices.ContainsFunc(r.selecting.audited().compiled(object.AccessPolicy), isolatesWithoutRules) {
+		add.Rules = append(add.Rules, suggest.IsolatingRule(add.PlaintextPorts))
+		add.Notes = append(add.Notes, "Without the Allow rule, the policy would no longer restrict the other ports in the mesh.")
+	}
 	return add
 }

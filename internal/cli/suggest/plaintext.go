@@ -38,8 +38,8 @@ func opens(list []configv1.PlaintextPort, port uint32) bool {
 	return slices.ContainsFunc(list, func(p configv1.PlaintextPort) bool { return uint32(p.Port) == port })
 }
 
-// isolatingRule allows the open ports to all callers. A policy with only plaintextPorts does not isolate its pods.
-func isolatingRule(open []configv1.PlaintextPort) configv1.AccessPolicyRule {
+// IsolatingRule allows the open ports to all callers. A policy with only plaintextPorts does not isolate its pods.
+func IsolatingRule(open []configv1.PlaintextPort) configv1.AccessPolicyRule {
 	rule := configv1.AccessPolicyRule{Action: configv1.AccessAllow, From: []configv1.AccessSource{{Namespace: configv1.AnyNamespace}}}
 	for _, p := range open {
 		rule.Ports = append(rule.Ports, p.Port)

@@ -82,7 +82,7 @@ func (r *Result) addAccess(s *Survey, w *workload, meta metav1.ObjectMeta) {
 	open := s.cluster.plaintextPorts(seen.Plaintext, n)
 	rules := s.cluster.accessRules(seen.Calls, open, n)
 	if len(rules) == 0 && len(open) > 0 {
-		rules = append(rules, isolatingRule(open))
+		rules = append(rules, IsolatingRule(open))
 		n.add("The Allow rule allows no more than plaintextPorts. Without it, the policy would not restrict the other ports in the mesh.")
 	}
 	policy := &configv1.AccessPolicy{TypeMeta: typeOf("AccessPolicy"), ObjectMeta: meta, Spec: configv1.AccessPolicySpec{
