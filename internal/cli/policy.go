@@ -39,7 +39,8 @@ pods outside the mesh, and the agents that could not be read. An interrupt ends 
 and prints the policies.
 
 You need permission to list pods and create pods/portforward in the release namespace, and to
-list the pods, their controllers and the policies in the watched namespace.`,
+list the pods, their controllers and the policies in the watched namespace. If permitted, the
+command also lists Services, other pods and ConfigMaps, to find the names of addresses.`,
 		Example: `  aetherctl policy suggest --namespace shop --duration 30m > policies.yaml
   kubectl apply -f policies.yaml`,
 		Args: cobra.NoArgs,

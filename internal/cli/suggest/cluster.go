@@ -136,6 +136,6 @@ func (c *Cluster) noteSharing(account caller, n notes) {
 	case account.account == "default":
 		n.add("ServiceAccount %s is shared by every pod of its namespace that names no other, so its rules allow all of them. %s", account, fix)
 	case len(users) == 0:
-		n.add("No pod of ServiceAccount %s could be listed, so it is unknown whether several workloads share it.", account)
+		n.add("The pods of some callers in namespace %s were not found, so it is unknown whether other workloads share their ServiceAccounts.", account.namespace)
 	}
 }

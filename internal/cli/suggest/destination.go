@@ -33,10 +33,16 @@ func (c *Cluster) destinations(seen []observe.Outside, h hints, n notes) (d dest
 			resolved[o.Address.Addr()] = append(resolved[o.Address.Addr()], slice.Filter(o.Names, isHostname)...)
 		}
 	}
+	for ip, names := range resolved {
+		slices.Sort(names)
+		resolved[ip] = slices.Compact(names)
+	}
 	var pods []string
 	var named []observe.Outside
 	for _, o := range seen {
 		switch ip := o.Address.Addr(); {
+		case o.Denied && len(o.Names) == 0:
+			n.add("Left out: %s, which no CIDR of the enforced EgressPolicies has. If it is a cached address of one of their hostnames, keep that rule.", o.Address)
 		case o.Denied:
 			n.add("Left out: %s, which the enforced EgressPolicies do not list.", strings.Join(append([]string{o.Address.String()}, o.Names...), " "))
 		case c.IsWatchedPod(ip):

@@ -69,7 +69,7 @@ func (w egressStep) host(d destination) mesh.Outside {
 		return mesh.Outside{Host: netip.PrefixFrom(ip, bits).Masked().String()}
 	}
 	if domain, err := publicsuffix.EffectiveTLDPlusOne(d.name); w.wildcards && err == nil && domain != d.name {
-		return mesh.Outside{Host: "*." + domain, ByAddress: d.byAddress}
+		return mesh.Outside{Host: "*." + domain, ByAddress: d.byAddress || mesh.IsAddressPort(uint32(d.address.Port()))}
 	}
 	return mesh.Outside{Host: d.name, ByAddress: d.byAddress}
 }

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/routing/podpolicy"
 	"aether.io/aether/internal/routing/report"
 )
 
@@ -32,6 +34,26 @@ func (c *Cluster) plaintextPorts(callers []observe.Plaintext, n notes) (open []c
 		}
 	}
 	return open
+}
+
+// openedPorts returns the plaintextPorts of all policies that share a pod with the policy of a workload. A request
+// rule in any of them would conflict with such a port.
+func (s *Survey) openedPorts(workloads []*workload) map[*workload][]configv1.PlaintextPort {
+	own, policies := map[*workload][]configv1.PlaintextPort{}, map[*workload]podpolicy.Policy{}
+	for _, w := range workloads {
+		own[w] = s.cluster.plaintextPorts(w.traffic().Plaintext, notes{})
+		policies[w] = podpolicy.Compile(&configv1.AccessPolicy{Spec: configv1.AccessPolicySpec{PodSelector: w.owners[0].selector}}, "", "")
+	}
+	opened := maps.Clone(own)
+	for _, pod := range s.pods {
+		selecting := slice.Filter(workloads, func(w *workload) bool { return policies[w].Selects(pod.Labels) })
+		for _, w := range selecting {
+			for _, other := range selecting {
+				opened[w] = append(opened[w], own[other]...)
+			}
+		}
+	}
+	return opened
 }
 
 func opens(list []configv1.PlaintextPort, port uint32) bool {

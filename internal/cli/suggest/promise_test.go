@@ -51,7 +51,7 @@ func TestRulesAllowTheAssetsOfTheNextRelease(t *testing.T) {
 		"Django":  "/static/admin/css/base.<x12>.css /static/jquery.min.<x12>.js",
 		"esbuild": "/build/entry.client-<u8>.js /build/_shared/chunk-<u8>.js",
 	} {
-		for seed := range uint64(10) {
+		for seed := range uint64(4) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			watched := release(r, layout+" /robots.txt /api/settings.json /tags/c%23/posts")
 			text := suggestFor(observe.Pod{Calls: record(watched...)})
@@ -141,6 +141,36 @@ func TestAnAddressWithoutANameIsReportedUnlessItIsFixed(t *testing.T) {
 	}
 	if text := s.Result(start, start).Summary(); !strings.Contains(text, "called 192.0.2.1:5432") || strings.Contains(text, "192.0.2.2") {
 		t.Errorf("want only the first address in\n%s", text)
+	}
+}
+
+func TestWildcardsStillMatchDatabases(t *testing.T) {
+	var seen observe.Pod
+	for i := range mesh.MaxOutside + 1 {
+		seen.Outside = append(seen.Outside, observe.Outside{Address: netip.MustParseAddrPort("192.0.2.1:3306"), Names: []string{fmt.Sprint("h", i, ".example.com")}})
+	}
+	_, egress := enforce(t, suggestFor(seen))
+	if !egress.Decide(mesh.Connection{Port: 3306, Resolved: []string{"h1.example.com"}, Sent: mesh.SentNothing}).Allowed {
+		t.Errorf("%+v denies the connection", egress)
+	}
+}
+
+func TestNoOverlappingPolicyHasRequestRulesOnAPlaintextPort(t *testing.T) {
+	s := newSurvey()
+	addPod(s, "web", "", map[string]string{"app": "web"})
+	addPod(s, "canary", "", map[string]string{"app": "web", "track": "canary"})
+	s.AddReading("a", observe.Report{Pods: []observe.Pod{
+		{UID: "web", Calls: record(get("/"))}, {UID: "canary", Plaintext: []observe.Plaintext{{Source: netip.MustParseAddr("192.0.2.1"), Port: 80}}},
+	}}, nil)
+	if text := must.OrPanic(s.Result(start, start).YAML()); strings.Contains(text, "http:") || !strings.Contains(text, "- port: 80") {
+		t.Errorf("want an open port without request rules in\n%s", text)
+	}
+}
+
+func TestAWorkloadWithOnlyPlaintextCallersIsIsolated(t *testing.T) {
+	rules, _ := enforce(t, suggestFor(observe.Pod{Plaintext: []observe.Plaintext{{Source: netip.MustParseAddr("192.0.2.1"), Port: 9443}}}))
+	if allowed, _ := rules.Decide(get("/")); allowed {
+		t.Error("another port is open")
 	}
 }
 

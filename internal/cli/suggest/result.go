@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/routing/podpolicy"
 )
 
-// maxNotes limits the lines of one list.
+// maxNotes limits the lines of one list in the summary. A policy keeps all its comments, which explain what it opens.
 const maxNotes = 50
 
 // notes is a set of lines for the reader.
@@ -31,9 +31,9 @@ func (n notes) add(format string, args ...any) {
 	}, fmt.Sprintf(format, args...))] = true
 }
 
-func (n notes) lines(prefix string) (text string) {
+func (n notes) lines(prefix string, limit int) (text string) {
 	for i, line := range n.sorted() {
-		if i == maxNotes {
+		if i == limit {
 			return text + fmt.Sprintf("%sand %d more\n", prefix, len(n)-i)
 		}
 		text += prefix + line + "\n"
@@ -69,18 +69,20 @@ func (s *Survey) Result(from, to time.Time) *Result {
 		r.incomplete.add("%s", gap)
 	}
 	taken := maps.Clone(s.Enforced)
-	for _, w := range s.workloads(r) {
+	workloads := s.workloads(r)
+	opened := s.openedPorts(workloads)
+	for _, w := range workloads {
 		meta := metav1.ObjectMeta{Namespace: s.namespace, Name: freeName(w.owners[0].name, taken)}
-		r.addAccess(s, w, meta)
+		r.addAccess(s, w, meta, opened[w])
 		r.addEgress(s, w, meta)
 	}
 	return r
 }
 
-func (r *Result) addAccess(s *Survey, w *workload, meta metav1.ObjectMeta) {
+func (r *Result) addAccess(s *Survey, w *workload, meta metav1.ObjectMeta, opened []configv1.PlaintextPort) {
 	seen, n := w.traffic(), notes{}
 	open := s.cluster.plaintextPorts(seen.Plaintext, n)
-	rules := s.cluster.accessRules(seen.Calls, open, n)
+	rules := s.cluster.accessRules(seen.Calls, opened, n)
 	if len(rules) == 0 && len(open) > 0 {
 		rules = append(rules, IsolatingRule(open))
 		n.add("The Allow rule allows no more than plaintextPorts. Without it, the policy would not restrict the other ports in the mesh.")
@@ -168,7 +170,7 @@ func (r *Result) Summary() string {
 		{"INCOMPLETE. Traffic may be missing:", r.incomplete},
 	} {
 		if len(list.notes) > 0 {
-			text += "\n" + list.title + "\n" + list.notes.lines("  ")
+			text += "\n" + list.title + "\n" + list.notes.lines("  ", maxNotes)
 		}
 	}
 	return text
@@ -185,7 +187,7 @@ func (r *Result) YAML() (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("encode policy %s: %w", d.object.GetName(), err)
 		}
-		b.WriteString("---\n" + d.notes.lines("# ") + string(text))
+		b.WriteString("---\n" + d.notes.lines("# ", len(d.notes)) + string(text))
 	}
 	return b.String(), nil
 }

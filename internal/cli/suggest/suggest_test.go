@@ -54,7 +54,7 @@ func controlledBy(owner string) []metav1.OwnerReference {
 func addPod(s *Survey, name, owner string, labels map[string]string) {
 	s.AddPod(&corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), Labels: labels, OwnerReferences: controlledBy(owner)},
-		Status:     corev1.PodStatus{PodIP: "10.0.0.1"},
+		Status:     corev1.PodStatus{PodIP: "10.9.0.1"},
 	})
 }
 

@@ -2,9 +2,13 @@
 # They cover only the period from 2026-01-02T03:04:00Z to 2026-01-02T03:09:00Z (5m0s).
 # Calls at other times are missing.
 #
-# These callers had no identity. Enforced AccessPolicies will refuse them until they join the mesh:
-#   192.0.2.1 called port 8080 of Deployment web
+# These callers had no identity, so plaintextPorts opens their ports to every address:
+#   192.0.2.1 called port 8081 of Deployment web
 #   pod monitoring/prometheus-0 (10.1.0.9) called port 9090 of Deployment web
+#
+# NO HOSTNAME is known for these addresses, so a failover would be denied. Before you enforce, run this command again,
+# and restart each workload while it watches (kubectl rollout restart), so that it sees the DNS answers:
+#   Deployment web called [2001:db8::1]:25
 #
 # These workloads saw no call with an identity, so their AccessPolicies allow none:
 #   CronJob report
@@ -23,6 +27,7 @@
 #   the traffic of pod brief is left out, because the pod was deleted before its labels were read
 ---
 # Port 5432 carried TCP connections, so its callers get the whole port. If it serves HTTP, set appProtocol on its Service.
+# The pods of some callers in namespace shop were not found, so it is unknown whether other workloads share their ServiceAccounts.
 apiVersion: config.aether.io/v1
 kind: AccessPolicy
 metadata:
@@ -87,7 +92,12 @@ spec:
 ---
 # Left out: requests of aether-system/aether-proxy to port 8080 whose path looks like a pattern, such as "/*".
 # Left out: requests of lab/scan to port 8080 that an enforced policy denied.
+# The callers of port 9090 get the whole port, because a port in plaintextPorts cannot have http or grpc rules.
+# The pods of some callers in namespace aether-system were not found, so it is unknown whether other workloads share their ServiceAccounts.
+# The pods of some callers in namespace shop were not found, so it is unknown whether other workloads share their ServiceAccounts.
 # The selector also matches the pods of CronJob report, which therefore get these rules and the next EgressPolicy too.
+# plaintextPorts opens port 8081 to every address and request, because 192.0.2.1 had no identity. Add cidrs, or add the callers to the mesh and remove the entry.
+# plaintextPorts opens port 9090 to every address and request, because pod monitoring/prometheus-0 (10.1.0.9) had no identity. Add cidrs, or add the callers to the mesh and remove the entry.
 apiVersion: config.aether.io/v1
 kind: AccessPolicy
 metadata:
@@ -95,6 +105,9 @@ metadata:
   namespace: shop
 spec:
   mode: Audit
+  plaintextPorts:
+  - port: 8081
+  - port: 9090
   podSelector:
     matchLabels:
       app: web
@@ -126,9 +139,15 @@ spec:
       service: pkg.Orders
     ports:
     - 8080
+  - action: Allow
+    from:
+    - namespace: shop
+      serviceAccount: cart
+    ports:
+    - 9090
 ---
 # Left out: 203.0.113.2:443 ads.example.com, which the enforced EgressPolicies do not list.
-# No DNS answer in the period named 2001:db8::1. If the application dials a hostname, list that instead, because its address can change.
+# No DNS answer named 2001:db8::1. If the application dials a hostname, list that with match: Address instead, or a failover will be denied.
 apiVersion: config.aether.io/v1
 kind: EgressPolicy
 metadata:

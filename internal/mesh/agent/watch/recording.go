@@ -61,6 +61,7 @@ type pod struct {
 	plaintext map[observe.Plaintext]bool
 	outside   map[netip.AddrPort][]observe.Opening
 	names     map[netip.Addr][]string
+	pooled    []netip.AddrPort // the destinations of the connections from before the watch
 }
 
 func newRecording(c Config, namespace string) *recording {
@@ -149,7 +150,12 @@ func (r *recording) tapConfig(t Target) podtap.Config {
 				d.Sent = observe.SentUnknown
 			}
 			isNew := func() bool { return !r.inside.has(d.Remote) && p.lacks(d) }
-			store(destinations, isNew, func() { p.outside[d.Remote] = append(p.outside[d.Remote], d.Opening) })
+			store(destinations, isNew, func() {
+				p.outside[d.Remote] = append(p.outside[d.Remote], d.Opening)
+				if d.Old {
+					p.pooled = append(p.pooled, d.Remote)
+				}
+			})
 		},
 		Resolved: func(name string, ip netip.Addr) {
 			isNew := func() bool { return !slices.Contains(p.names[ip], name) && !r.inside.has(netip.AddrPortFrom(ip, 0)) }
@@ -249,7 +255,7 @@ func (r *recording) outside(p *pod) (list []observe.Outside) {
 		case slices.ContainsFunc(o.Names, allows):
 			o.Names = slices.DeleteFunc(o.Names, func(name string) bool { return !allows(name) })
 		default:
-			o.Denied = true
+			o.Denied = !passedUnnamed(policies.Egress, o, slices.Contains(p.pooled, to))
 		}
 		list = append(list, o)
 	}
