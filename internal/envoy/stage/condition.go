@@ -7,10 +7,10 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// NewBuffer returns a chain of the stage [Buffer] that runs only for the requests that meet a condition.
+// NewBuffer returns a chain of the stage [Buffer] that runs only for the requests that meet a condition, which may be nil.
 func NewBuffer(condition *wire.Predicate, filter wire.Message) (Chain, error) {
 	c, err := New(Buffer, filter)
-	if err != nil {
+	if err != nil || condition == nil {
 		return c, err
 	}
 	c.condition, err = proto.MarshalOptions{Deterministic: true}.Marshal(condition)

@@ -21,15 +21,23 @@ type Buffer struct {
 	MaxBytes      uint64 // a body with a larger Content-Length is streamed
 	UnknownLength bool   // also buffer bodies without a length; those above MaxBytes get 413
 	BodyLimit     uint64 // an earlier filter rejects larger bodies; 0 if there is none
+	NoGRPC        bool   // no backend can answer a gRPC call; without that exception, a route needs less memory
 }
 
 // Chain returns the filter.
 func (b Buffer) Chain() (stage.Chain, error) {
 	var p wire.Packer
-	grpc := p.HasHeader("grpc", "content-type", &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: "application/grpc"}})
 	filter := &bufferv3.Buffer{MaxRequestBytes: wrapperspb.UInt32(uint32(min(b.MaxBytes, math.MaxUint32)))}
-	chain, err := stage.NewBuffer(wire.AllOf(b.fits(&p), wire.Not(grpc)), filter)
+	chain, err := stage.NewBuffer(wire.AllOf(b.fits(&p), b.notGRPC(&p)), filter)
 	return chain, errors.Join(p.Err(), err)
+}
+
+func (b Buffer) notGRPC(p *wire.Packer) *wire.Predicate {
+	if b.NoGRPC {
+		return nil
+	}
+	grpc := &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: "application/grpc"}}
+	return wire.Not(p.HasHeader("grpc", "content-type", grpc))
 }
 
 // fits returns the condition on the length. Most Ingresses need none, which saves 5 kB for each route.

@@ -41,11 +41,13 @@ func (x *ingressCompiler) splitByProtocol(rules []expansion.Rule) []expansion.Ru
 		return r
 	}
 	for _, r := range rules {
+		selectsHTTP2 := slices.ContainsFunc(r.Backends, x.selectsHTTP2)
+		r.Options.NoGRPC = !r.HTTP2 && !selectsHTTP2
 		switch {
-		case r.Upstream.HTTP1 == expansion.HTTP1ForUpgrades && slices.ContainsFunc(r.Backends, x.selectsHTTP2):
+		case r.Upstream.HTTP1 == expansion.HTTP1ForUpgrades && selectsHTTP2:
 			upgrade := envoyroute.HeaderMatch{Name: "upgrade", Value: ".+", Regex: true}
 			list = append(list, with(r, expansion.HTTP1Always, upgrade), with(r, expansion.HTTP1Never))
-		case r.Upstream.HTTP1 == expansion.HTTP1UnlessGRPC && slices.ContainsFunc(r.Backends, x.selectsHTTP2):
+		case r.Upstream.HTTP1 == expansion.HTTP1UnlessGRPC && selectsHTTP2:
 			grpc := envoyroute.HeaderMatch{Name: "content-type", Value: "application/grpc([+;].*)?", Regex: true}
 			list = append(list, with(r, expansion.HTTP1Never, grpc), with(r, expansion.HTTP1Always))
 		default:

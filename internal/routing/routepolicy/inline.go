@@ -33,6 +33,7 @@ type Options struct {
 	LenientUsers  bool   // the password file may have lines that admit nobody
 	StatusOnly    bool   // the client does not get the response of an external check that denies it
 	DenialCookies bool   // with StatusOnly, the client still gets the cookies of that response
+	NoGRPC        bool   // no backend of the rule speaks HTTP/2
 	LimitStatus   uint32 // replaces 429
 	MaxBodyBytes  uint64 // replaces maxRequestBodyKiB, if that is set
 	// ClearAuthorization removes Authorization if it is an identity header that an external check does not return.

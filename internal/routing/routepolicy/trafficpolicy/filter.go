@@ -36,7 +36,7 @@ func maxBody(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) uin
 }
 
 func buffer(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) ([]stage.Chain, condition.Problem) {
-	b := traffic.Buffer{BodyLimit: maxBody(spec, env.Options())}
+	b := traffic.Buffer{BodyLimit: maxBody(spec, env.Options()), NoGRPC: env.Options().NoGRPC}
 	switch spec.RequestBuffering {
 	case "", trafficv1.BufferingDisabled:
 		return nil, condition.Problem{}
