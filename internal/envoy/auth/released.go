@@ -28,6 +28,9 @@ func (b *builder) ask(c Check, timeout time.Duration, mutable []string) *extauth
 
 // standIn returns a check with only the fields of 0.3.0 that admits no further request, unless 0.3.0 did.
 func (c Check) standIn() (Check, bool) {
+	if c.Alternatives != nil && c.Basic != nil {
+		c.External = nil // 0.3.0 required both, so its clients have a password
+	}
 	c.Alternatives = nil // the credentials become mandatory
 	if c.External == nil {
 		return c, c.Basic != nil
