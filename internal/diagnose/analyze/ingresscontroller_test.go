@@ -35,8 +35,8 @@ func TestControllerDecidesTheVerdictOfAnIngress(t *testing.T) {
 		"an ignored snippet":  {"", "annotations-risk-level: Critical", "server-snippet: 'deny all;'", "identical"},
 		"a forbidden snippet": {"", "", "server-snippet: 'deny all;'", "unsupported: server-snippet"},
 		"a firewall":          {"", "enable-modsecurity: 'true'", "ssl-redirect: 'true'", "unsupported: the controller's data[enable-modsecurity]"},
-		"a skipped block list": {
-			"", "block-referers: spam, allow-snippet-annotations: 'true', annotations-risk-level: Critical", "configuration-snippet: 'rewrite /a /b break;'", "different: configuration-snippet",
+		"a block list before break": {
+			"", "block-referers: spam, allow-snippet-annotations: 'true', annotations-risk-level: Critical", "configuration-snippet: 'rewrite /a /b break;'", "identical",
 		},
 	} {
 		got := translate(t, config(code.Anywhere), aController(c.flag, c.data)+anIngress("shop", "office", c.annotation)).Verdicts

@@ -1,7 +1,6 @@
 package ingressnginx
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,7 +28,6 @@ func (c *Controller) Check(o *networkingv1.Ingress) []Finding {
 	}
 	x := &ingressCheck{c: c, o: o}
 	x.snippets()
-	x.blockLists()
 	x.globalAlternative()
 	x.globalCheck()
 	if c.pod != nil {
@@ -115,18 +113,6 @@ func (x *ingressCheck) snippets() {
 	for _, name := range nginx.SnippetAnnotations() {
 		if value, field := x.annotation(name); value != "" {
 			x.report(Unknown, field, "whether %s allows snippets is unknown, and Aether applies this one; set %s in its ConfigMap", x.c.Key(), nginx.SnippetsKey)
-		}
-	}
-}
-
-var endsSnippet = regexp.MustCompile(`\bbreak\s*;`)
-
-// blockLists reports a snippet that can end before the block lists, which follow it in the class's snippet.
-func (x *ingressCheck) blockLists() {
-	snippet, field := x.annotation("configuration-snippet")
-	for _, name := range []string{"block-user-agents", "block-referers"} {
-		if x.c.data[name] != "" && endsSnippet.MatchString(snippet) {
-			x.report(Differs, field, "while Aether serves the Ingress, requests that reach break skip the key %s; repeat its condition at the start of the snippet", name)
 		}
 	}
 }
