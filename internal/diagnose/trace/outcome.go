@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/diagnose/simulate"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/routename"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/cluster"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
@@ -150,6 +151,9 @@ func (a *attempt) backend(s key.Service) (o Outcome, failure string) {
 	}
 	if in, is := a.in.Objects[service].(*corev1.Service); is && in.Spec.Type == corev1.ServiceTypeExternalName {
 		a.note("%s is the external name %s; requests fail if it has no permitted address", service, in.Spec.ExternalName)
+		if s.Suffix.Options().TargetPort {
+			a.note("requests go to its targetPort, %d", backend.ReadPort(s, in).TargetPort)
+		}
 	}
 	if n, origin := countEndpoints(of); !slices.ContainsFunc(origin, func(k object.Key) bool { return a.in.Stubs[k] }) {
 		o.Endpoints = n
