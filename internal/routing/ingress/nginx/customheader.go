@@ -33,11 +33,11 @@ func ConfigMaps(o *networkingv1.Ingress) (names []key.Name) {
 
 // localConfigMap reads name or namespace/name. It returns "" for another namespace or an invalid name.
 func localConfigMap(namespace, text string) string {
-	name := strings.TrimPrefix(strings.TrimSpace(text), namespace+"/")
-	if len(validation.IsDNS1123Subdomain(name)) > 0 {
+	n, valid := parseReference(namespace, strings.TrimSpace(text))
+	if !valid || n.Namespace != namespace || len(validation.IsDNS1123Subdomain(n.Name)) > 0 {
 		return ""
 	}
-	return name
+	return n.Name
 }
 
 // headersFrom reads custom-headers. A class has no default for it, because the source holds only the ConfigMaps that

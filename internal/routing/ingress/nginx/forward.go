@@ -84,8 +84,8 @@ func (x *run) authenticate(s state, r *expansion.Rule, filter *configv1.ClientIP
 	return err
 }
 
-// forward returns the rule that sends requests to the location's backend, or an error and the statement at fault.
-func (x *run) forward(s state) (expansion.Rule, *statement, error) {
+// backendRule returns a rule with only the location's backend, and the settings for connecting to it.
+func (x *run) backendRule(s state) expansion.Rule {
 	in, b := s.at.ingress, s.at.backend
 	if in.name() != x.ingress.name() {
 		b.Field = ""
@@ -106,6 +106,13 @@ func (x *run) forward(s state) (expansion.Rule, *statement, error) {
 	if spare, exists := x.errorBackend(in); exists && in.upstream.fallback != "" && !x.env.Serves(b) && x.env.Serves(spare) {
 		r.Backends[0] = spare
 	}
+	return r
+}
+
+// forward returns the rule that sends requests to the location's backend, or an error and the statement at fault.
+func (x *run) forward(s state) (expansion.Rule, *statement, error) {
+	in := s.at.ingress
+	r := x.backendRule(s)
 	x.limitBody(s, &r)
 	if timeout := s.blocks[0].timeout; timeout > 0 {
 		r.Traffic.Timeouts = idleTimeout(timeout)
