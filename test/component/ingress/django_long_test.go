@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/test/cluster"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/must"
@@ -23,6 +24,7 @@ import (
 const workerTimeout = 10 * time.Second
 
 func TestLongDjango(t *testing.T) {
+	must.NoError(t, cluster.InstallCommands(t.Context(), map[string]string{"curl": "curl"}, t.Output()))
 	r := newRig(t, "")
 	r.apply(t, serviceAt("default", "django", startDjango(t)), ingress{name: "shop", paths: to("/", "django")}.String(),
 		ingress{name: "streamed", paths: to("/", "django"), annotations: values{"proxy-request-buffering": "off"}}.String())
