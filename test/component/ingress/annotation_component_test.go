@@ -249,6 +249,7 @@ func TestBadInput(t *testing.T) {
 	r := newRig(t, "")
 	cases := map[string]struct{ annotation, value, finding, want string }{
 		"unknown":   {"server-snippets", "deny all;", "SettingIgnored metadata.annotations[server-snippets]: the annotation is unknown, and ingress-nginx ignores it too; did you mean server-snippet?", "a /x"},
+		"retries":   {"configuration-snippet", "grpc_next_upstream off;", "BehaviorDiffers metadata.annotations[configuration-snippet]: line 1: grpc_next_upstream is not supported", "a /x"},
 		"harmless":  {"configuration-snippet", "access_log off;", "SettingIgnored metadata.annotations[configuration-snippet]: line 1: access_log has no effect", "a /x"},
 		"body":      {"configuration-snippet", "\nsub_filter a b;", "BehaviorDiffers metadata.annotations[configuration-snippet]: line 1: sub_filter", "a /x"},
 		"range":     {"whitelist-source-range", "127.0.0.1/8,10.0.0.0/33", `"10.0.0.0/33" is not an IP address or a CIDR`, "503"},

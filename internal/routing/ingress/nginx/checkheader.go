@@ -56,6 +56,8 @@ func (r *reader) readCheckHeaders(check *configv1.ExternalAuth) {
 			r.readCheckHeader(check, d.Line, d.Args)
 		case isHarmless(d.Directive):
 			r.report(report.ReasonSettingIgnored, name, "line %d: %s has no effect", d.Line, d.Directive)
+		case aboutFailures.MatchString(d.Directive):
+			r.differs(name, "line %d: %s is not supported, and checks are sent without it", d.Line, d.Directive)
 		default:
 			r.deny(name, "line %d: only proxy_set_header is supported", d.Line)
 		}

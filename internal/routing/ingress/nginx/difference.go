@@ -23,7 +23,7 @@ func requestDifferences() []Difference {
 			"can become a reset or an error, if the client does not read while it sends or the backend closes the connection", "http.md#responses-during-an-upload",
 		},
 		{"A body above the limit that also fails a check", "413", "can get the check's denial", ""},
-		{"Bodies of gRPC-Web calls", "buffered", "streamed", "trafficpolicy.md#request-buffering"},
+		{"Bodies of gRPC-Web calls to HTTP/2 backends, or on converted routes", "buffered", "streamed", "trafficpolicy.md#request-buffering"},
 		{"A request with both a body and an allowed `Upgrade`", "forwarded whole", "the body waits until the backend accepts the upgrade", "backends.md#protocols"},
 		{"Limits for headers", "8 KiB for the URL and for each header", "60 KiB in total and 500 headers, and each cookie counts over HTTP/2", "http.md#header-size"},
 		{"A generated `X-Request-ID`", "32 hexadecimal digits", "a UUID with hyphens", ""},
@@ -116,7 +116,7 @@ func settingDifferences() []Difference {
 			"a group keeps the client's spelling, and `$request_uri` in a response header is the new path", "",
 		},
 		{"A snippet's prefix location on a host with regular expressions", "hidden by the path `/`", "applies", ""},
-		{"A snippet's directives for buffers, connections and retries", "apply", "reported as having no effect, which does not change the verdict", ""},
+		{"A snippet's directives for buffers, idle connections and slow clients", "apply", "reported as having no effect, which does not change the verdict", ""},
 		{"Metrics", "`nginx_ingress_controller_*`", "other names, so rewrite your alerts and dashboards", "metrics.md"},
 		{"Access logs", "`log-format-upstream`", "another format", "access-logs.md"},
 	}

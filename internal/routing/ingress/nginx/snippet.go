@@ -173,9 +173,11 @@ func (r snippetReader) directive(b *block, d *crossplane.Directive, in context) 
 var (
 	harmless = regexp.MustCompile(`^(?:access_log|error_log|log_not_found|rewrite_log|server_tokens|chunked_transfer_encoding|sendfile|tcp_no\w+|` +
 		`keepalive_\w+|send_timeout|client_(?:body|header)_(?:buffer_size|timeout)|large_client_header_buffers|http2_\w+|port_in_redirect|` +
-		`(?:proxy|grpc)_(?:buffers?(?:_size)?|buffering|busy_buffers_size|max_temp_file_size|request_buffering|connect_timeout|http_version|` +
-		`headers_hash_\w+|socket_keepalive|pass_header|next_upstream\w*|ssl_session_reuse|cache_bypass|no_cache|ignore_client_abort)|` +
+		`(?:proxy|grpc)_(?:buffers?(?:_size)?|buffering|busy_buffers_size|max_temp_file_size|request_buffering|http_version|` +
+		`headers_hash_\w+|socket_keepalive|pass_header|ssl_session_reuse|cache_bypass|no_cache)|` +
 		`(?:fastcgi|uwsgi|scgi)_(?:\w+_timeout|\w*buffer\w*|\w*temp_file\w*|hide_header|intercept_errors))$`)
+	// aboutFailures matches the directives that show only when a backend or a client fails.
+	aboutFailures = regexp.MustCompile(`^(?:proxy|grpc)_(?:connect_timeout|next_upstream\w*|ignore_client_abort)$`)
 	// offByDefault matches the directives whose value off changes nothing, unless it would lift a check.
 	offByDefault = regexp.MustCompile(`^(?:auth_basic|auth_request|autoindex|modsecurity|(?:proxy|grpc)_ssl_verify)$`)
 	cosmetic     = regexp.MustCompile(`^(?:subs?_filter\w*|gzip\w*|gunzip|brotli\w*|charset\w*|etag|if_modified_since|error_page|absolute_redirect|limit_rate\w*|` +
@@ -191,7 +193,7 @@ func (r snippetReader) other(d *crossplane.Directive) error {
 	switch off := slices.Equal(d.Args, []string{"off"}); {
 	case isHarmless(d.Directive), off && (cosmetic.MatchString(d.Directive) || offByDefault.MatchString(d.Directive)):
 		r.note(report.ReasonSettingIgnored, d.Line, "%s has no effect", d.Directive)
-	case cosmetic.MatchString(d.Directive):
+	case cosmetic.MatchString(d.Directive), aboutFailures.MatchString(d.Directive):
 		r.note(report.ReasonBehaviorDiffers, d.Line, "%s is not supported, and requests are served without it", d.Directive)
 	default:
 		return errors.New("the directive is not supported")
