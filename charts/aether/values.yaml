@@ -209,7 +209,7 @@ ingress:
   # Low, Medium, High or Critical. An Ingress with an annotation of a higher risk is not served. If empty, there is no
   # limit. Requires the dialect IngressNginx.
   maxAnnotationRisk: ""
-  # Let annotations use the Secrets of other namespaces. Requires the dialect IngressNginx.
+  # Let auth-secret and auth-tls-secret name the Secrets of other namespaces. Requires the dialect IngressNginx.
   allowCrossNamespaceResources: false
   # Headers that the annotation custom-headers can set. If empty, it can set any. Requires the dialect IngressNginx.
   allowedResponseHeaders: []
@@ -219,7 +219,8 @@ ingress:
   # Prefixes of the Ingress paths that are not redirected to HTTPS. If empty, only ACME challenges are exempt. Requires
   # the dialect IngressNginx.
   noTLSRedirectPaths: []
-  # nginx directives that follow the configuration-snippet of every Ingress. Requires the dialect IngressNginx.
+  # nginx directives that follow the configuration-snippet of every Ingress. Those in a block http or server enclose it.
+  # Requires the dialect IngressNginx.
   commonSnippet: ""
   # Strict-Transport-Security header of HTTPS responses. null selects one year with includeSubDomains, and "" omits the
   # header. Requires the dialect IngressNginx.

@@ -142,11 +142,11 @@ type IngressParametersSpec struct {
 	// +optional
 	MaxAnnotationRisk AnnotationRisk `json:"maxAnnotationRisk,omitempty"`
 
-	// Lets the annotations of every Ingress use the Secrets of all watched namespaces, without a ReferenceGrant.
+	// Lets auth-secret and auth-tls-secret name the Secrets of all watched namespaces, without a ReferenceGrant.
 	// +optional
 	AllowCrossNamespaceResources bool `json:"allowCrossNamespaceResources,omitempty"`
 
-	// nginx directives that follow the configuration-snippet of every Ingress.
+	// nginx directives that follow the configuration-snippet of every Ingress. Those in a block http or server enclose it.
 	// +optional
 	// +kubebuilder:validation:MaxLength=16384
 	CommonSnippet string `json:"commonSnippet,omitempty"`
