@@ -66,7 +66,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               allowCrossNamespaceResources:
-                description: Lets the annotations of every Ingress use the Secrets
+                description: Lets auth-secret and auth-tls-secret name the Secrets
                   of all watched namespaces, without a ReferenceGrant.
                 type: boolean
               allowSnippets:
@@ -94,7 +94,7 @@ spec:
                 type: string
               commonSnippet:
                 description: nginx directives that follow the configuration-snippet
-                  of every Ingress.
+                  of every Ingress. Those in a block http or server enclose it.
                 maxLength: 16384
                 type: string
               defaultAnnotations:
