@@ -33,7 +33,7 @@ kernel-test-%:
 	$(call in-guest,./internal/mesh/capture,Test.* TestSharedSetsServeAllPods)
 	$(call in-guest,./test/component/mesh,TestOnlyStreamsToALostPeerAreClosed TestAPodWithReversePathFilteringAndASmallMTU)
 	$(call in-guest,./test/component/agent,TestNoisyPodLosesOnlyItsOwnConnections/idle_connections TestKernelMemoryOfADownload)
-	$(call in-guest,./test/component/agent,TestPlaintextPorts)
+	$(call in-guest,./test/component/agent,TestPlaintextPorts TestEgressFollowsDNSAnswers TestAuditPredictsEnforcement)
 	$(call in-guest,./test/component/agent,$(FLOOD)/HTTP1_downloads)
 	$(call in-guest,./test/component/agent,$(FLOOD)/HTTP1_uploads)
 	$(call in-guest,./test/e2e/overload,TestKernelMemoryOfADownload $(FLOOD))
