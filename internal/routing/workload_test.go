@@ -96,6 +96,7 @@ func TestWorkloadFollowsPodAndNamespace(t *testing.T) {
 
 	update(func() { pod.Labels = map[string]string{mesh.ManagedLabel: "false"} })
 	want.Strict, want.KnowsRules, want.Exclusion = false, false, string(mesh.OptedOut)
+	want.KnowsExtensions = false
 	requireRecord(r, node, want.Uid, want)
 
 	// The record outlives the namespace's label until the agent removes the condition.

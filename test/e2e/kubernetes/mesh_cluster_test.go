@@ -238,6 +238,7 @@ func TestControllerServesAgents(t *testing.T) {
 
 	r.kubectl("", "create", "configmap", "-n", namespace, meshmodel.RemovalConfigMap)
 	record.Exclusion, record.KnowsRules = string(meshmodel.MeshRemoval), false
+	record.KnowsExtensions = false
 	wantNode(record)
 	wantMesh(&meshv1.Settings{ChangingNamespaces: []string{"shop"}})
 	r.wantCode("enrolling during removal", agent.report(cart, true, meshmodel.ReasonEnrolled, ""), codes.FailedPrecondition)
@@ -251,6 +252,7 @@ func TestControllerServesAgents(t *testing.T) {
 	r.kubectl("", "delete", "configmap", "-n", namespace, meshmodel.RemovalConfigMap)
 	r.kubectl("", "delete", "pod", "-n", "shop", "cart", "--wait=false")
 	record.Exclusion, record.Enrollment, record.Terminating, record.KnowsRules = "", nil, true, true
+	record.KnowsExtensions = true
 	wantNode(record)
 	setStatus("shop", "cart", `{"phase":"Succeeded"}`)
 	wantNode()
