@@ -32,15 +32,13 @@ func (l podLists) lines() (lines []string) {
 
 // addCoverage sets the fields that say which traffic the report covers.
 func (in Input) addCoverage(r *Report, all policies, records []record) {
-	gaps, notes := podLists{}, podLists{}
+	r.Period = in.period(all)
+	gaps := podLists{}
 	for _, p := range records {
 		p.addGaps(gaps, all)
-		if p.Edited && p.Deleted.IsZero() && p.Since.After(p.from) {
-			notes.add("the policies changed at "+stamp(p.Since)+", and the calls that they allowed until then were not recorded", p.Namespace, p.Name)
-		}
 	}
 	r.Pods = in.checkPods(all, records, gaps)
-	r.Gaps, r.Notes = gaps.lines(), notes.lines()
+	r.Gaps = append(gaps.lines(), in.nodeGaps(all, r.Period)...)
 	for _, p := range all.audited() {
 		r.Policies = append(r.Policies, p.String())
 		if p.unapplied != "" {
@@ -51,7 +49,7 @@ func (in Input) addCoverage(r *Report, all policies, records []record) {
 		}
 	}
 	for _, a := range in.Agents {
-		r.Gaps = append(r.Gaps, in.agentGaps(a, all)...)
+		r.Gaps = append(r.Gaps, in.agentGaps(a, all, r.Period)...)
 	}
 	if r.Pods == 0 {
 		r.Gaps = append(r.Gaps, "no running pod is audited; check that a policy with mode: Audit selects one")
@@ -99,16 +97,16 @@ func (in Input) checkPods(all policies, records []record, gaps podLists) (observ
 	return observed
 }
 
-func (in Input) agentGaps(a Agent, all policies) (gaps []string) {
+func (in Input) agentGaps(a Agent, all policies, period Period) (gaps []string) {
 	name := "agent " + a.Name + " on node " + a.Node
-	start := later(in.cutoff(a), all.start())
+	start := in.auditStart(a, all, period)
 	isFirst := a.Restarts == 0 && a.NodeCreated.After(start) && a.Record.Started.Sub(a.NodeCreated) < nodeStartTime
 	switch {
 	case errors.Is(a.Err, inspect.ErrNoPage):
 		return []string{name + " is too old to keep a record; upgrade it"}
 	case a.Err != nil:
 		return []string{fmt.Sprintf("%s could not be read: %v", name, a.Err)}
-	case !start.IsZero() && a.Record.Started.After(start) && !isFirst:
+	case a.Record.Started.After(start) && !isFirst:
 		gaps = append(gaps, "until "+stamp(a.Record.Started)+": "+name+" started then, and has no earlier record")
 	}
 	for namespace, last := range a.Record.Discarded {

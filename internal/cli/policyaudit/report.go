@@ -18,7 +18,7 @@ type Result string
 
 // Values of Result.
 const (
-	Clean      Result = "Clean"      // the record is complete, and has at most warnings
+	Clean      Result = "Clean"      // the record of the Period is complete, and has at most warnings
 	Incomplete Result = "Incomplete" // it has a gap, or a call whose effect is unknown
 	Denials    Result = "Denials"    // enforcement would deny or redirect calls; the record may also be incomplete
 )
@@ -26,6 +26,7 @@ const (
 // Report is the output of the command.
 type Report struct {
 	Result   Result   `json:"result"`
+	Period   Period   `json:"period,omitzero"`
 	Policies []string `json:"policies"` // those in audit mode, as Kind/namespace/name
 	Pods     int      `json:"pods"`     // the running pods that are audited
 	Entries  []Entry  `json:"entries"`  // most severe first

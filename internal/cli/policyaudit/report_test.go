@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/suggest"
 	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/framework/must"
 )
@@ -53,12 +54,40 @@ func TestReport(t *testing.T) {
 	}
 	restarted := func(in *Input) { in.Agents[0].Record.Started = hour(3) }
 	lost := func(in *Input) { in.Agents[0].Record.Pods[0].Gaps = map[string]time.Time{"lost\x1b": hour(3)} }
+	newNode := func(in *Input) {
+		in.Agents = append(in.Agents, Agent{NodeCreated: hour(3), Record: observe.Audit{Started: hour(3), Time: hour(9)}})
+	}
+	left := func(namespace string, at int) func(*Input) {
+		return func(in *Input) {
+			in.Agents[0].Record.Departures = map[string]observe.Departure{namespace: {Node: "spot", Until: hour(at)}}
+		}
+	}
+	ranWith := func(label string, grants ...mesh.Grant) func(*Input) {
+		return func(in *Input) {
+			c := observe.Criteria{Access: &mesh.Rules{Grants: grants}}
+			in.Agents[0].Record.Phases = []observe.Phase{{Namespace: "shop", Labels: []string{label}, Until: hour(5), Criteria: c}}
+		}
+	}
+	secondPolicy := func(app configv1.LabelValue) func(*Input) {
+		return func(in *Input) {
+			p := in.Access[0].DeepCopy()
+			p.Name = "second"
+			p.CreationTimestamp = metav1.NewTime(hour(7))
+			p.Spec.PodSelector.MatchLabels["app"] = app
+			in.Access = append(in.Access, p)
+		}
+	}
+	byDefault := func(in *Input) {
+		in.Access = nil
+		in.Settings.MeshAccess = mesh.DefaultAudit
+	}
+	anyone := mesh.Grant{Principal: "spiffe://td/"}
 	for name, c := range map[string]struct {
 		changes changes
 		want    Result
 		text    string
 	}{
-		"no finding":             {nil, Clean, "denied nothing"},
+		"no finding":             {nil, Clean, "denied nothing in the 8h0m0s since 2026-01-01T01:00:00Z"},
 		"a rule is offered":      {changes{called}, Denials, "serviceAccount: b"},
 		"replicas are merged":    {changes{called, deleted("web-3", 4, request, "app=web")}, Denials, "4 times, first 2026-01-01T02:00:00Z, last 2026-01-01T04:00:00Z"},
 		"an edit allows a call":  {changes{called, allow}, Clean, ""},
@@ -68,9 +97,20 @@ func TestReport(t *testing.T) {
 		"the pod stays isolated": {changes{scraped}, Denials, "action: Allow"},
 		"plaintext at a rule":    {changes{scraped, allow}, Denials, "would open nothing"},
 		"a restart":              {changes{restarted}, Incomplete, "no earlier record"},
-		"a new node":             {changes{restarted, func(in *Input) { in.Agents[0].NodeCreated = hour(3) }}, Clean, ""},
+		"only new nodes":         {changes{restarted, func(in *Input) { in.Agents[0].NodeCreated = hour(3) }}, Incomplete, "no running agent is older"},
+		"a new node":             {changes{newNode}, Clean, "8h0m0s"},
+		"a removed node":         {changes{left("shop", 4)}, Incomplete, "until 2026-01-01T04:00:00Z: node spot"},
+		"its pods are unknown":   {changes{left(observe.AnyNamespace, 4)}, Incomplete, "node spot"},
+		"it ran other pods":      {changes{left("other", 4)}, Clean, ""},
+		"it was empty by then":   {changes{left("shop", 0)}, Clean, ""},
+		"an audit by default":    {changes{byDefault, left("shop", 4)}, Incomplete, "node spot"},
+		"a narrowed policy":      {changes{ranWith("app=web", anyone)}, Clean, "4h0m0s since 2026-01-01T05:00:00Z"},
+		"a widened policy":       {changes{ranWith("app=web"), allow}, Clean, "8h0m0s"},
+		"a finished audit":       {changes{ranWith("app=db", anyone)}, Clean, "8h0m0s"},
+		"a further policy":       {changes{secondPolicy("web")}, Clean, "8h0m0s"},
+		"a policy for a job":     {changes{secondPolicy("job")}, Clean, "2h0m0s"},
 		"a loss":                 {changes{lost}, Incomplete, `lost\x1b`},
-		"a later period":         {changes{called, restarted, lost, func(in *Input) { in.Query.Since = time.Hour }}, Clean, ""},
+		"a later period":         {changes{called, restarted, lost, left("shop", 4), func(in *Input) { in.Query.Since = time.Hour }}, Clean, "1h0m0s"},
 		"an old agent":           {changes{func(in *Input) { in.Agents[0].Err = inspect.ErrNoPage }}, Incomplete, "too old"},
 		"an unreachable agent":   {changes{func(in *Input) { in.Agents[0].Err = errors.New("timeout") }}, Incomplete, "timeout"},
 		"dropped records":        {changes{func(in *Input) { in.Agents[0].Record.Discarded = map[string]time.Time{"shop": hour(2)} }}, Incomplete, "overflow"},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"sigs.k8s.io/yaml"
 
@@ -17,6 +18,9 @@ import (
 func (r Report) WriteText(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Policies in audit mode: %d. Running pods observed: %d.\n", len(r.Policies), r.Pods)
+	if r.Period.Cause != "" {
+		fmt.Fprintf(&b, "Checked since %s (%s).\n", stamp(r.Period.From), printer.OneLine(r.Period.Cause))
+	}
 	for _, e := range r.Entries {
 		lines, err := e.lines()
 		if err != nil {
@@ -37,7 +41,8 @@ func (r Report) WriteText(w io.Writer) error {
 func (r Report) summary() string {
 	warnings := printer.Plural(r.Count(observe.EffectWarning), "warning")
 	if r.Result == Clean {
-		return "Clean: enforcement would have denied nothing. " + warnings + "."
+		length := r.Period.Until.Sub(r.Period.From).Truncate(time.Second)
+		return fmt.Sprintf("Clean: enforcement would have denied nothing in the %s since %s. %s.", length, stamp(r.Period.From), warnings)
 	}
 	return fmt.Sprintf("%s: %d denied, %d redirected, %d unknown, %s, %s.", r.Result,
 		r.Count(observe.EffectDenied), r.Count(observe.EffectRedirected), r.Count(observe.EffectUnknown), warnings, printer.Plural(len(r.Gaps), "gap"))

@@ -99,7 +99,7 @@ func Run(ctx context.Context, c Config) (err error) {
 	if err := a.setupHandover(ctx); err != nil {
 		return err
 	}
-	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupRefusals, a.setupDirect, a.setupBudget, a.setupWatch, a.setupAuth, a.setupPlugin} {
+	for _, setup := range []func() error{a.WriteBootstrap, a.setupKernel, a.setupStreams, a.setupController, a.setupSVIDs, a.setupReconciler, a.setupRefusals, a.setupBudget, a.setupWatch, a.setupDirect, a.setupAuth, a.setupPlugin} {
 		if err := setup(); err != nil {
 			return err
 		}

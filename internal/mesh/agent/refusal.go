@@ -1,16 +1,6 @@
 package agent
 
-import (
-	"context"
-	"fmt"
-	"hash/fnv"
-
-	"github.com/prometheus/client_golang/prometheus"
-
-	"aether.io/aether/internal/mesh/capture"
-	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/internal/proxy/livestats"
-)
+import "github.com/prometheus/client_golang/prometheus"
 
 // setupRefusals registers the metric of refused plaintext connections. Each scrape reads it from the kernel.
 func (a *agent) setupRefusals() error {
@@ -25,24 +15,4 @@ func (a *agent) setupRefusals() error {
 			out <- prometheus.MustNewConstMetric(desc, prometheus.CounterValue, float64(total), labels[:]...)
 		}
 	}))
-}
-
-// readTraffic adds the refused plaintext connections and the audited outside ones, which Envoy does not see, to Envoy's traffic.
-func (a *agent) readTraffic(ctx context.Context) (inspect.Traffic, error) {
-	traffic, err := a.LiveStats.Read(ctx)
-	if err != nil {
-		return traffic, err
-	}
-	a.addDirectTraffic(&traffic)
-	for _, p := range a.reconciler.Refusals() {
-		traffic.Full = traffic.Full || len(p.Callers) >= capture.MaxCallers
-		for c, n := range p.Callers {
-			id := fnv.New64a()
-			fmt.Fprint(id, p.Sandbox, c)
-			flow := inspect.Flow{Address: c.Source.String(), Peer: livestats.ServiceAccount(p.Identity), Port: c.Port, TCP: true}
-			traffic.Denials = append(traffic.Denials, inspect.Series{ID: id.Sum64(), Flow: flow, Count: n})
-		}
-	}
-	a.auditor.AddTraffic(&traffic)
-	return traffic, nil
 }

@@ -36,7 +36,9 @@ func (a *agent) targetsChanged() {
 func (a *agent) auditProgress(sandboxID string) watch.Progress { return a.auditor.Progress(sandboxID) }
 
 func (a *agent) readAudit(r *http.Request) observe.Audit {
-	return a.auditor.Read(r.Context(), r.URL.Query().Get(observe.NamespaceParameter))
+	record := a.auditor.Read(r.Context(), r.URL.Query().Get(observe.NamespaceParameter))
+	record.Departures = a.reconciler.Departures()
+	return record
 }
 
 func (a *agent) readWatch(r *http.Request) (observe.Report, error) {

@@ -23,6 +23,27 @@ type Audit struct {
 	Pods    []AuditedPod `json:"pods"`
 	// Discarded holds, by namespace, the latest deletion of a pod whose record the agent has dropped.
 	Discarded map[string]time.Time `json:"discarded,omitempty"`
+	// Departures holds, by namespace, the removed node that last ran one of its enrolled pods.
+	Departures map[string]Departure `json:"departures,omitempty"`
+	Phases     []Phase              `json:"phases,omitempty"`
+}
+
+// AnyNamespace is the key of a Departure that may concern every namespace.
+const AnyNamespace = "*"
+
+// Departure is a node that has left the cluster with its Audit.
+type Departure struct {
+	Node  string    `json:"node"`
+	Until time.Time `json:"until"` // when the last pod of the namespace ended there
+}
+
+// Phase is a past time in which the calls of some pods were checked against the same Criteria. It has ended because
+// the pods were deleted, or got policies that may be narrower.
+type Phase struct {
+	Namespace string    `json:"namespace"`
+	Labels    []string  `json:"labels,omitempty"` // as in AuditedPod; empty if they are unknown
+	Until     time.Time `json:"until"`
+	Criteria
 }
 
 // AuditedPod is the record of one pod.
@@ -35,8 +56,7 @@ type AuditedPod struct {
 	// Access and Egress mean that this agent now observes all the traffic of that kind of policy.
 	Access  bool      `json:"access,omitempty"`
 	Egress  bool      `json:"egress,omitempty"`
-	Since   time.Time `json:"since,omitzero"`   // when the current policies took effect
-	Edited  bool      `json:"edited,omitempty"` // the record began under other policies
+	Since   time.Time `json:"since,omitzero"` // when the current policies took effect
 	Deleted time.Time `json:"deleted,omitzero"`
 
 	Findings []Finding `json:"findings,omitempty"`

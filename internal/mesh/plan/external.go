@@ -61,6 +61,9 @@ func (p *Planner) reachable(addresses []string) (ips []netip.Addr) {
 // setTopology recomputes all Services if the local node's zone has changed.
 func (p *Planner) setTopology(node string, t *meshv1.Topology) error {
 	put(p.nodes, node, t)
+	if t == nil {
+		p.departures.removeNode(node)
+	}
 	p.outsideChanged = true
 	p.dirty[unitOf(topologyUnit, node)] = true
 	if node == p.config.Node && t.GetZone() != p.zone {

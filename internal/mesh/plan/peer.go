@@ -29,6 +29,7 @@ func (p *Planner) setPeer(name string, peer *meshv1.Peer) error {
 			return fmt.Errorf("IP %q: must be in canonical form, and equal the resource name", peer.GetIp())
 		}
 	}
+	p.vacate(name)
 	p.dirty[unitOf(peerUnit, name)] = true
 	return nil
 }

@@ -87,6 +87,8 @@ type Planner struct {
 	beyondPods     map[string]bool // see indexEndpoints
 	outsideChanged bool            // see TakeOutsideServicesChange
 
+	departures departures
+
 	// Outputs.
 	dirty        map[unit]bool
 	resources    table[resource.Name, *resource.Resource]
@@ -116,6 +118,7 @@ func New(c Config) *Planner {
 		headless:  map[string]int{},
 		dirty:     map[unit]bool{{kind: nodeUnit}: true},
 
+		departures:   newDepartures(),
 		beyondPods:   map[string]bool{},
 		resources:    newTable[resource.Name, *resource.Resource](),
 		destinations: newTable[Destination, []resource.Name](),

@@ -125,8 +125,3 @@ func (p *Planner) declarationsOf(s *meshv1.Service) map[podKey][]declaration {
 
 // IsObserved reports whether the pods of a namespace capture the Observed destinations as HTTP.
 func (p *Planner) IsObserved(namespace string) bool { return p.observed[namespace] }
-
-// EmitsPodStats reports whether a namespace has per-pod metrics.
-func (p *Planner) EmitsPodStats(namespace string) bool {
-	return p.telemetry[namespace].GetEmitStatsPod()
-}

@@ -157,6 +157,9 @@ func (p *Planner) setTelemetry(namespace string, t *meshv1.Telemetry) error {
 	return nil
 }
 
+// Telemetry returns the settings of a namespace, or nil. The result is read-only.
+func (p *Planner) Telemetry(namespace string) *meshv1.Telemetry { return p.telemetry[namespace] }
+
 // portKey identifies a Service port.
 type portKey struct {
 	service string // namespace/name

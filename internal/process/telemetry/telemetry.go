@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -73,6 +74,7 @@ type Telemetry struct {
 	conn    *grpc.ClientConn // nil if export is disabled
 	ca      *deferredCA
 	metrics *metrics
+	alias   atomic.Pointer[Alias]
 	random  string // instance ID outside a pod
 	tracer  trace.TracerProvider
 	logs    *sdklog.LoggerProvider // nil if log export is disabled
@@ -169,7 +171,7 @@ func (t *Telemetry) exportMetrics(ctx context.Context) error {
 	}
 	provider := sdkmetric.NewMeterProvider(
 		sdkmetric.WithResource(t.resource()),
-		sdkmetric.WithReader(sdkmetric.NewPeriodicReader(metricExporter{exporter, attempt{t.stopped, t.resultRecorder(signalMetrics)}}, sdkmetric.WithInterval(t.c.Interval),
+		sdkmetric.WithReader(sdkmetric.NewPeriodicReader(metricExporter{aliasExporter{exporter, &t.alias}, attempt{t.stopped, t.resultRecorder(signalMetrics)}}, sdkmetric.WithInterval(t.c.Interval),
 			sdkmetric.WithTimeout(t.c.Timeout), sdkmetric.WithProducer(promotel.NewMetricProducer(promotel.WithGatherer(t.c.Metrics))))),
 	)
 	t.stops = append(t.stops, provider.Shutdown)

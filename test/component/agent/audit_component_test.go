@@ -236,12 +236,15 @@ func (r *auditRig) deletedPod(t *testing.T) {
 func (r *auditRig) offeredRules(t *testing.T) {
 	access, egress := r.s.access.DeepCopy(), r.s.egress.DeepCopy()
 	report, _ := r.audit(access, egress)
+	from := report.Period.From
+	must.NoError(t, expect(report.Period.Cause, "the audit of some pods started in namespace shop"))
 	for _, e := range report.Entries {
 		access.Spec.Rules = append(access.Spec.Rules, e.Add.Rules...)
 		access.Spec.PlaintextPorts = append(access.Spec.PlaintextPorts, e.Add.PlaintextPorts...)
 		egress.Spec.Allow = append(egress.Spec.Allow, e.Add.Allow...)
 	}
 	report, _ = r.audit(access, egress)
+	must.NoError(t, expect(report.Period.From, from))
 	for _, e := range report.Entries {
 		if !strings.Contains(e.Reason, "that rule") && !strings.Contains(e.Reason, "restart the pod") {
 			t.Errorf("an entry remains: %+v", e)

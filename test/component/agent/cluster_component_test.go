@@ -63,7 +63,8 @@ func identityOf(namespace, account string) spiffeid.ID {
 // cluster runs the real CA and discovery servers. It stands in for the API server, and for the code that
 // derives records from its objects. The one namespace is strict, and its Service "web" selects the pod "web".
 type cluster struct {
-	podStats atomic.Bool // enables per-pod metrics with the next change
+	podStats   atomic.Bool // enables per-pod metrics with the next change
+	accessLogs atomic.Bool // likewise
 
 	t             *testing.T
 	ca            *authority
@@ -79,6 +80,7 @@ type cluster struct {
 	pods      map[string]*meshv1.Workload // by name, which is also the UID and the ServiceAccount
 	lagging   map[string]*meshv1.Workload // outdated records that the agent gets instead, as on a slow node; nil for no record
 	extra     []*resource.Resource        // further resources of the Mesh scope
+	elsewhere []*resource.Resource        // further resources of the Registry scope
 	published map[scope.Scope][]*resource.Resource
 	warnings  []*discoveryv1.WarnWorkloadRequest
 
@@ -247,14 +249,14 @@ func (c *cluster) edit(change func()) {
 
 func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 	node := must.OrPanic(scope.Node(nodeName))
-	out := map[scope.Scope][]*resource.Resource{scope.Mesh(): slices.Clone(c.extra), node: nil}
+	out := map[scope.Scope][]*resource.Resource{scope.Mesh(): slices.Clone(c.extra), scope.Registry(): slices.Clone(c.elsewhere), node: nil}
 	add := func(s scope.Scope, name string, m proto.Message) {
 		out[s] = append(out[s], must.OrPanic(resource.New(name, m)))
 	}
 	settings := &meshv1.Settings{}
 	if c.managed {
 		settings.ManagedNamespaces = []string{namespace}
-		add(scope.Mesh(), namespace, &meshv1.Telemetry{Namespace: namespace, AccessLogSuccessSampleRate: 100, EmitStatsPod: c.podStats.Load()})
+		add(scope.Mesh(), namespace, &meshv1.Telemetry{Namespace: namespace, AccessLogSuccessSampleRate: 100, EmitStatsPod: c.podStats.Load(), AccessLogsEnabled: c.accessLogs.Load()})
 	}
 	port, ipv6Port := &meshv1.Port{Port: servicePort, Http: true}, &meshv1.Port{Port: servicePort, Http: true}
 	selectedBy := map[string]*meshv1.Port{"web": port, "single": ipv6Port, "dual": ipv6Port}

@@ -105,7 +105,7 @@ func newNode(t *testing.T, c *cluster) *node {
 func (n *node) startAgent() {
 	c := n.config
 	n.stopAgent = start(n.t, func(ctx context.Context) error {
-		return telemetry.Program{Component: "agent"}.Run(ctx, n.t.Output(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
+		return telemetry.Program{Component: "agent", Flags: c.OTLP}.Run(ctx, n.t.Output(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
 			c.Log, c.Metrics, c.Telemetry = log, metrics, exports
 			return agent.Run(ctx, c)
 		})

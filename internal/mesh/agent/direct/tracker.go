@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/podtap"
@@ -47,6 +48,7 @@ type Spec struct {
 	Enforced *mesh.Egress            // nil if the pod's rules restrict nothing
 	Listed   *mesh.Egress            // the destinations of all policies of the pod, in either mode
 	Polled   map[string][]netip.Addr // the agent's own answers, by hostname
+	Log      egresslog.Source
 }
 
 // Status is the observed state of a Tracker.
@@ -62,6 +64,7 @@ type Tracker struct {
 	wake     run.Signal
 	history  history
 	traffic  traffic
+	access   *egresslog.Logger
 	suspects chan mesh.Connection // checkServers receives
 	warnings rate.Sometimes
 
@@ -82,7 +85,7 @@ type Tracker struct {
 func New(c Config) *Tracker {
 	t := &Tracker{
 		c: c, wake: run.NewSignal(), table: capture.NewDirect(c.Pod), warnings: rate.Sometimes{Interval: time.Minute},
-		suspects: make(chan mesh.Connection, 1), listeners: make(chan *podtap.Listener, 1),
+		suspects: make(chan mesh.Connection, 1), listeners: make(chan *podtap.Listener, 1), access: egresslog.New(c.Log),
 	}
 	t.spec.Store(&Spec{Listed: &mesh.Egress{}})
 	t.result.Store(&Status{})

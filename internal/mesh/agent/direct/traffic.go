@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -42,8 +43,8 @@ func destinationOf(c mesh.Connection, d mesh.EgressDecision) Destination {
 	return to
 }
 
-// answered counts a direct connection, and renews its address.
-func (t *Tracker) answered(server netip.AddrPort, refused bool) {
+// answered counts and logs a direct connection, and renews its address.
+func (t *Tracker) answered(client netip.Addr, server netip.AddrPort, refused bool) {
 	c := t.connection(server)
 	n := Count{Destination: destinationOf(c, t.spec.Load().Enforced.Decide(c))}
 	if refused {
@@ -53,6 +54,7 @@ func (t *Tracker) answered(server netip.AddrPort, refused bool) {
 	}
 	t.traffic.add(n, time.Now())
 	t.renew(c)
+	t.access.Allowed(t.spec.Load().Log, egresslog.Entry{Client: client, Server: server, Host: n.Host, Protocol: "tcp", Refused: refused})
 }
 
 // Counts returns the pod's direct connections, without Open. It does not wait for I/O.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/mesh/agent/direct"
+	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/model/mesh"
 )
@@ -17,7 +18,6 @@ const maxPooled = 32
 // DirectPod is a pod whose outside connections can skip Envoy.
 type DirectPod struct {
 	Namespace, Name, Sandbox, Identity string
-	EmitsStats                         bool // its namespace has per-pod metrics
 	Tracker                            *direct.Tracker
 }
 
@@ -27,10 +27,22 @@ func (r *Reconciler) DirectPods() (pods []DirectPod) {
 	defer r.mu.Unlock()
 	for _, p := range r.pods {
 		if t := p.tracker(); t != nil {
-			pods = append(pods, DirectPod{Namespace: p.Namespace, Name: p.Name, Sandbox: p.SandboxID, Identity: p.Identity, EmitsStats: r.planner.EmitsPodStats(p.Namespace), Tracker: t})
+			pods = append(pods, DirectPod{Namespace: p.Namespace, Name: p.Name, Sandbox: p.SandboxID, Identity: p.Identity, Tracker: t})
 		}
 	}
 	return pods
+}
+
+// EmitsPodStats reports whether a namespace has per-pod metrics.
+func (r *Reconciler) EmitsPodStats(namespace string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.planner.Telemetry(namespace).GetEmitStatsPod()
+}
+
+func (r *Reconciler) logSource(p *pod) egresslog.Source {
+	t := r.planner.Telemetry(p.Namespace)
+	return egresslog.Source{Namespace: p.Namespace, Pod: p.Name, Identity: p.Identity, Enabled: t.GetAccessLogsEnabled(), SampleRate: t.GetAccessLogSuccessSampleRate()}
 }
 
 func (p *pod) tracker() *direct.Tracker {
@@ -64,6 +76,7 @@ func (r *Reconciler) directSpec(p *pod) direct.Spec {
 		return direct.Spec{Listed: e.audit}
 	}
 	s := direct.Spec{Listed: &mesh.Egress{Allow: slices.Concat(p.Egress.Allow, cmp.Or(e.audit, &mesh.Egress{}).Allow)}, Polled: map[string][]netip.Addr{}}
+	s.Log = r.logSource(p)
 	if e.admitted == nil {
 		return s
 	}

@@ -6,6 +6,7 @@ import (
 
 	"aether.io/aether/internal/mesh/agent/lifecycle"
 	"aether.io/aether/internal/mesh/agent/watch"
+	"aether.io/aether/internal/mesh/observe"
 )
 
 // Targets returns the pods whose traffic can be observed. The result is read-only.
@@ -21,7 +22,7 @@ func (r *Reconciler) publishTargets() {
 		// Until the pod has settled, its peers still send plaintext, and enforcement would not refuse it.
 		plaintext := p.audit.hasAccess() && p.State.Settled && (!p.Strict || len(p.audit.policies.Plaintext) > 0)
 		targets = append(targets, watch.Target{
-			Sandbox: p.sandbox, Record: r.workloads[uid], ProbePorts: p.ProbePorts, Policies: p.audit.policies, Owner: r.isOwner(), Resumed: p.audit.resumed,
+			Sandbox: p.sandbox, Record: r.workloads[uid], ProbePorts: p.ProbePorts, Policies: p.audit.policies, Owner: r.isOwner(), Resumed: p.audit.resumed, Log: r.logSource(p),
 			Plaintext: plaintext, Accepted: !p.audit.hasAccess() || p.State.Settled && r.hasAccess(p) && p.admitted != nil && p.admitted.Audit != nil,
 		})
 	}
@@ -47,4 +48,11 @@ func (r *Reconciler) ClusterAddresses() []netip.AddrPort {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.planner.ClusterAddresses()
+}
+
+// Departures returns the value of [observe.Audit.Departures].
+func (r *Reconciler) Departures() map[string]observe.Departure {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.planner.Departures()
 }

@@ -47,6 +47,8 @@ type Auditor struct {
 	losses            *uint64 // Envoy's losses at the last scan
 	scanned           time.Time
 	discarded         map[string]time.Time // see observe.Audit
+	phases            phases
+	present           map[string]bool // the UIDs of the pods with known policies at the last step
 
 	mu   sync.Mutex             // guards the fields below; a writer also holds io; taken before the mutex of a pod
 	pods map[string]*auditedPod // by UID; includes deleted pods
@@ -73,6 +75,7 @@ func NewAuditor(c Config, registry prometheus.Registerer, changed func()) (*Audi
 	a.lookups = hostnames.New(hostnames.Config{Lookup: net.DefaultResolver.LookupNetIP, Wake: a.wake.Send, Log: c.Log})
 	a.inbound = taps{node: c.Node, config: a.inboundConfig, closed: metrics.deletePlaintext}
 	a.outbound = taps{node: c.Node, config: a.outboundConfig}
+	a.phases = phases{dropped: map[string]time.Time{}}
 	a.progress.Store(&map[string]Progress{})
 	return a, nil
 }
@@ -144,12 +147,18 @@ func (a *Auditor) setPods(targets []Target, now time.Time) (edited bool) {
 		uid := t.Sandbox.Pod.UID
 		if a.pods[uid] == nil && t.isAudited() {
 			a.pods[uid] = newAuditedPod(t, a.metrics, a.c.Log)
+			if a.present[uid] || t.Record.GetStarted() != 0 { // it has run without this audit
+				a.pods[uid].wider = &observe.Criteria{}
+			}
 		}
 		for _, ip := range t.Sandbox.IPs { // any pod may have taken the address of a deleted one
 			a.byIP[ip] = a.pods[uid]
 		}
-		if p := a.pods[uid]; p != nil && t.Policies != nil {
-			present[uid] = true
+		if t.Policies == nil {
+			continue
+		}
+		present[uid] = true
+		if p := a.pods[uid]; p != nil {
 			tookEffect := p.update(t, now)
 			edited = edited || tookEffect
 		}
@@ -157,8 +166,14 @@ func (a *Auditor) setPods(targets []Target, now time.Time) (edited bool) {
 	for uid, p := range a.pods {
 		if !present[uid] && p.deleted.IsZero() {
 			p.deleted = now
+			a.phases.end(p, observe.CriteriaOf(*p.target.Policies), now)
+		}
+		if p.wider != nil && (!p.since.IsZero() || !p.deleted.IsZero()) {
+			a.phases.end(p, *p.wider, now)
+			p.wider = nil
 		}
 	}
+	a.present = present
 	return edited
 }
 
@@ -230,7 +245,7 @@ func (a *Auditor) Read(ctx context.Context, namespace string) observe.Audit {
 	now := time.Now()
 	a.checkDials(now)
 	a.scan(context.WithoutCancel(ctx), now) // a reader that gives up must leave no gap
-	out := observe.Audit{Started: a.started, Time: now, Pods: []observe.AuditedPod{}, Discarded: maps.Clone(a.discarded)}
+	out := observe.Audit{Started: a.started, Time: now, Pods: []observe.AuditedPod{}, Discarded: maps.Clone(a.discarded), Phases: a.phases.in(namespace)}
 	for _, uid := range slices.Sorted(maps.Keys(a.pods)) {
 		p := a.pods[uid]
 		if cmp.Or(namespace, p.pod.Namespace) != p.pod.Namespace {

@@ -82,3 +82,18 @@ func TestRecordsOfDeletedPodsAreBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestPhasesOutlastTheirPodsAndAreBounded(t *testing.T) {
+	for label, want := range map[string]int{"batch.kubernetes.io/job-name": 1, "app": maxPhases + 1} {
+		n := newNode()
+		a := n.audit(t)
+		for i := range maxPhases + 10 {
+			n.target.Sandbox.Pod.UID = fmt.Sprint(i)
+			n.target.Record.AuditLabels = []string{fmt.Sprint(label, "=", i)}
+			a.setPods([]Target{n.target}, time.Now())
+		}
+		if got := len(a.phases.in("shop")); got != want {
+			t.Errorf("pods that differ in %s leave %d phases, want %d", label, got, want)
+		}
+	}
+}

@@ -39,7 +39,7 @@ type dial struct {
 }
 
 func newEgress() *egress {
-	return &egress{open: map[sockdiag.Connection]dial{}, resolved: lru.New(maxResolved), signals: newEgressSignals()}
+	return &egress{open: map[sockdiag.Connection]dial{}, resolved: lru.New(maxResolved), signals: egressSignals{all: counter{}, denied: counter{}}}
 }
 
 // answers returns a read-only list.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/process/logkey"
@@ -25,13 +26,14 @@ const (
 type auditedPod struct {
 	pod     sandbox.Pod
 	log     *slog.Logger
+	access  *egresslog.Logger
 	metrics auditMetrics
 
 	// Auditor.io guards these fields.
 	labels  []string
 	deleted time.Time
-	edited  bool
-	resumed bool // another process has audited the pod, and this one has yet to take over
+	wider   *observe.Criteria // may still apply, until the target's policies take effect
+	resumed bool              // another process has audited the pod, and this one has yet to take over
 
 	mu       sync.Mutex // guards the fields below; a writer of the first three also holds Auditor.io
 	target   Target
@@ -50,8 +52,9 @@ type finding struct {
 
 func newAuditedPod(t Target, metrics auditMetrics, log *slog.Logger) *auditedPod {
 	pod := t.Sandbox.Pod
+	log = log.With(logkey.Namespace, pod.Namespace, logkey.Pod, pod.Name)
 	return &auditedPod{
-		pod: pod, log: log.With(logkey.Namespace, pod.Namespace, logkey.Pod, pod.Name), metrics: metrics, target: t, resumed: t.Resumed || !t.Owner,
+		pod: pod, log: log, access: egresslog.New(log), metrics: metrics, target: t, resumed: t.Resumed || !t.Owner,
 		findings: map[observe.Subject]*finding{}, entries: map[string]int{}, gaps: map[string]time.Time{}, streams: newStreams(),
 	}
 }
@@ -62,7 +65,7 @@ func (p *auditedPod) update(t Target, now time.Time) (tookEffect bool) {
 	defer p.mu.Unlock()
 	if t.Policies != p.target.Policies {
 		p.since = time.Time{}
-		p.edited = true
+		p.noteEdit(observe.CriteriaOf(*p.target.Policies), observe.CriteriaOf(*t.Policies))
 		clear(p.streams.allowed)
 	}
 	p.target = t
@@ -88,6 +91,16 @@ func (p *auditedPod) update(t Target, now time.Time) (tookEffect bool) {
 		}
 	}
 	return true
+}
+
+func (p *auditedPod) noteEdit(old, next observe.Criteria) {
+	switch {
+	case next.Covers(old):
+	case p.wider == nil:
+		p.wider = &old
+	case !p.wider.Covers(old): // either may apply
+		p.wider = &observe.Criteria{}
+	}
 }
 
 // release frees the state that only a running pod needs.
@@ -190,7 +203,7 @@ func (p *auditedPod) report(now time.Time) observe.AuditedPod {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	out := observe.AuditedPod{
-		Namespace: p.pod.Namespace, Name: p.pod.Name, UID: p.pod.UID, Labels: p.labels, Since: p.since, Edited: p.edited, Deleted: p.deleted, Gaps: maps.Clone(p.gaps),
+		Namespace: p.pod.Namespace, Name: p.pod.Name, UID: p.pod.UID, Labels: p.labels, Since: p.since, Deleted: p.deleted, Gaps: maps.Clone(p.gaps),
 	}
 	for _, f := range p.findings {
 		out.Findings = append(out.Findings, f.at(now))

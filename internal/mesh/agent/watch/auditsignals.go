@@ -4,23 +4,21 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"hash/fnv"
+	"maps"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/time/rate"
 
-	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/sandbox"
-	"aether.io/aether/internal/process/inspect"
-	"aether.io/aether/internal/proxy/livestats"
 )
 
-const (
-	maxSeries         = 200    // of a pod, in each counter of egressSignals
-	logRate, logBurst = 5, 100 // entries of a pod, per second and at once
-)
+// EgressMetric counts the outside connections that enforcement would deny.
+const EgressMetric = "envoy_aether_egress_audited_total"
+
+// maxSeries bounds each counter of a pod's egressSignals.
+const maxSeries = 200
 
 type auditMetrics struct{ plaintext, egress *prometheus.CounterVec }
 
@@ -31,7 +29,7 @@ func newAuditMetrics(registry prometheus.Registerer) (auditMetrics, error) {
 		}, []string{"destination_namespace", "destination_pod"}),
 		// The name and the labels match those of Envoy's metric for denials.
 		egress: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "envoy_aether_egress_audited_total", Help: "Outside connections that a pod's EgressPolicies in audit mode would deny.",
+			Name: EgressMetric, Help: "Outside connections that a pod's EgressPolicies in audit mode would deny.",
 		}, []string{"source_namespace", "source_pod", "destination_host", "destination_port", "protocol"}),
 	}
 	if err := errors.Join(registry.Register(m.plaintext), registry.Register(m.egress)); err != nil {
@@ -49,72 +47,64 @@ func (m auditMetrics) deleteEgress(p sandbox.Pod) {
 }
 
 // egressSignals counts the outside connections of a pod.
-type egressSignals struct {
-	all, denied counter
-	logs        *rate.Limiter
+type egressSignals struct{ all, denied counter }
+
+// Destination holds the labels of a count.
+type Destination struct {
+	Host, Protocol string
+	Port           uint16
 }
 
-func newEgressSignals() egressSignals {
-	return egressSignals{all: counter{}, denied: counter{}, logs: rate.NewLimiter(logRate, logBurst)}
-}
+type counter map[Destination]uint64
 
-type series struct {
-	host, protocol string
-	port           uint16
-}
-
-type counter map[series]uint64
-
-func (c counter) add(s series) {
-	if c[s] > 0 || len(c) < maxSeries {
-		c[s]++
+func (c counter) add(to Destination) {
+	if c[to] > 0 || len(c) < maxSeries {
+		c[to]++
 	}
 }
 
-// signal counts a connection, and logs it with the fields of Envoy's access log. The caller holds mu.
-func (p *auditedPod) signal(d dial, to observe.Dial, denied bool) {
+// signal counts and logs a connection. The caller holds mu.
+func (p *auditedPod) signal(d dial, dialed observe.Dial, denied bool) {
 	signals := p.egress.signals
-	s := series{host: cmp.Or(to.Name, to.Host), port: to.Port, protocol: "tcp"}
-	if to.Sent == observe.SentHTTP || to.Sent == observe.SentHTTP10 || to.Sent == observe.SentProxy {
-		s.protocol = "http"
+	to := Destination{Host: cmp.Or(dialed.Name, dialed.Host), Port: dialed.Port, Protocol: "tcp"}
+	if dialed.Sent == observe.SentHTTP || dialed.Sent == observe.SentHTTP10 || dialed.Sent == observe.SentProxy {
+		to.Protocol = "http"
 	}
-	if p.target.Policies.Egress == nil { // enforcement has its own count
-		signals.all.add(s)
+	enforced := p.target.Policies.Egress != nil // enforcement has its own count and log
+	if !enforced {
+		signals.all.add(to)
 	}
-	if !denied {
-		return
-	}
-	signals.denied.add(s)
-	if signals.denied[s] > 0 {
-		p.metrics.egress.WithLabelValues(p.pod.Namespace, p.pod.Name, s.host, strconv.Itoa(int(s.port)), s.protocol).Inc()
-	}
-	withinRate := signals.logs.Allow()
-	if withinRate || signals.denied[s] == 1 {
-		p.log.Warn("audit: enforcing the pod's policies would deny an outside connection", "egress_audit", hcm.Denied, "direction", "outbound",
-			"source_identity", p.target.Record.GetIdentity(), "source_namespace", p.pod.Namespace, "source_pod", p.pod.Name, "client_address", d.Local.Addr().String(),
-			"destination_host", s.host, "destination_port", s.port, "destination_address", d.Remote.String(), "protocol", s.protocol)
+	entry := egresslog.Entry{Client: d.Local.Addr(), Server: d.Remote, Host: to.Host, Protocol: to.Protocol}
+	switch {
+	case denied:
+		signals.denied.add(to)
+		if signals.denied[to] > 0 {
+			p.metrics.egress.WithLabelValues(p.pod.Namespace, p.pod.Name, to.Host, strconv.Itoa(int(to.Port)), to.Protocol).Inc()
+		}
+		p.access.Audited(p.target.Log, entry, signals.denied[to] == 1)
+	case !enforced:
+		p.access.Allowed(p.target.Log, entry)
 	}
 }
 
-// AddTraffic adds the outside connections of the audited pods, which do not pass Envoy, to a reading for "aetherctl top".
-func (a *Auditor) AddTraffic(t *inspect.Traffic) {
+// Counts holds the outside connections of an audited pod.
+type Counts struct {
+	sandbox.Pod
+	Identity string
+	All      map[Destination]uint64 // omits the connections under an enforced policy
+	Denied   map[Destination]uint64
+	Full     bool // further destinations are not counted
+}
+
+// Counts does not wait for I/O.
+func (a *Auditor) Counts() (list []Counts) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, p := range a.pods {
 		p.withEgress(func(e *egress) {
-			t.Series = append(t.Series, p.series(e.signals.all, false)...)
-			t.Denials = append(t.Denials, p.series(e.signals.denied, true)...)
-			t.Full = t.Full || len(e.signals.all) == maxSeries || len(e.signals.denied) == maxSeries
+			all, denied := maps.Clone(e.signals.all), maps.Clone(e.signals.denied)
+			list = append(list, Counts{Pod: p.pod, Identity: p.target.Log.Identity, All: all, Denied: denied, Full: max(len(all), len(denied)) == maxSeries})
 		})
-	}
-}
-
-func (p *auditedPod) series(c counter, audited bool) (list []inspect.Series) {
-	for s, n := range c {
-		id := fnv.New64a()
-		fmt.Fprint(id, p.pod.UID, s)
-		flow := inspect.Flow{Client: livestats.ServiceAccount(p.target.Record.GetIdentity()), Host: s.host, Port: s.port, TCP: true}
-		list = append(list, inspect.Series{ID: id.Sum64(), Flow: flow, Audited: audited, Count: n})
 	}
 	return list
 }

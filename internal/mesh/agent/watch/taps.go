@@ -8,6 +8,7 @@ import (
 	"time"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sandbox"
@@ -22,6 +23,7 @@ type Target struct {
 	Sandbox    sandbox.Sandbox
 	Record     *meshv1.Workload // read-only; nil once the pod is deleted
 	ProbePorts []uint16
+	Log        egresslog.Source
 
 	// Policies is read-only, and nil until the pod's record arrives. The pointer changes only with the value.
 	Policies *mesh.Policies
