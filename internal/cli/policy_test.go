@@ -70,7 +70,7 @@ func meshedCluster(t *testing.T) string {
 		"/api/v1/namespaces/shop":                                  `{"apiVersion": "v1", "kind": "Namespace", "metadata": {"labels": {"aether.io/managed": "true"}}}`,
 		"/api/v1/namespaces/plain":                                 `{"apiVersion": "v1", "kind": "Namespace"}`,
 		"/api/v1/namespaces/shop/pods":                             list(`{"metadata": {"name": "web-1", "uid": "p", "ownerReferences": [{"kind": "ReplicaSet", "uid": "r", "controller": true}]}}`),
-		"/api/v1/podsstatus.podIP=10.0.0.9":                        list(`{"metadata": {"namespace": "monitoring", "name": "scraper"}}`),
+		"/api/v1/podsstatus.podIP=10.0.0.9":                        list(`{"metadata": {"namespace": "monitoring", "name": "scraper"}, "status": {"podIP": "10.0.0.9"}}`),
 		"/apis/apps/v1/namespaces/shop/replicasets":                `{"items": [{"metadata": {"uid": "r", "ownerReferences": [{"kind": "Deployment", "name": "web", "uid": "d", "controller": true}]}}]}`,
 		"/apis/apps/v1/namespaces/shop/deployments":                `{"items": [{"metadata": {"name": "web", "uid": "d"}, "spec": {"selector": {"matchLabels": {"app": "web"}}}}]}`,
 		"/apis/config.aether.io/v1/namespaces/shop/egresspolicies": `{"items": [{"metadata": {"name": "web-suggested"}}]}`,

@@ -114,8 +114,12 @@ func TestTheDefaultAppliesUntilAPolicyListsAllowedCalls(t *testing.T) {
 		r.apply(c)
 	}
 	denying := func(w *meshv1.Workload) { granting()(w); w.DefaultDeny = true }
+	auditing := func(w *meshv1.Workload) {
+		w.Audit = &meshv1.Rules{}
+		w.AuditLabels = []string{"app=db"}
+	}
 	label("audit")
-	require(func(w *meshv1.Workload) { w.Audit = &meshv1.Rules{} })
+	require(auditing)
 	label("Allow") // a typo
 	require(denying)
 	r.applyPolicy("db", `{podSelector: {}, rules: [{action: Deny, ports: [1]}]}`)
@@ -124,7 +128,7 @@ func TestTheDefaultAppliesUntilAPolicyListsAllowedCalls(t *testing.T) {
 		w.Rules = &meshv1.Rules{Deny: []*meshv1.Rule{{Name: "db/rules[0]", Principals: []string{"spiffe://example.org/"}, Ports: []uint32{1}}}}
 	})
 	r.applyPolicy("db", `{podSelector: {}, mode: Audit}`)
-	require(func(w *meshv1.Workload) { w.Audit = &meshv1.Rules{} })
+	require(auditing)
 	r.apply(object.Change{Key: policyKey("db")})
 	label("allow")
 	require(unrestricted)
@@ -180,6 +184,7 @@ func TestEgressPoliciesAddUp(t *testing.T) {
 	apply("c", `{podSelector: {}, mode: Audit, allow: [{cidrs: [0.0.0.0/0, 010.0.0.0/8]}]}`)
 	require(func(w *meshv1.Workload) {
 		w.Egress = &meshv1.Egress{Allow: []*meshv1.Outside{{Host: "192.0.2.0/24"}}}
+		w.AuditLabels = []string{"app=db"}
 		w.EgressAudit = &meshv1.Egress{Allow: []*meshv1.Outside{{Host: "api.example.com", Port: 443}}}
 	})
 	status := r.statuses[object.Key{Kind: object.EgressPolicy, Namespace: "shop", Name: "c"}].Value.(*configv1.AccessPolicyStatus)

@@ -92,12 +92,13 @@ func ruleVariants() []variant {
 		return configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{From: []configv1.AccessSource{{Namespace: caller.namespace}}, Ports: []int32{echoPort}}}}
 	}}
 	idle := without("the idle loggers of audit mode and suggest", each(func(m *manager) {
+		m.AccessLogOptions = nil
 		m.AccessLog = slices.DeleteFunc(m.AccessLog, func(l *accesslogv3.AccessLog) bool {
 			return l.GetName() == "envoy.access_loggers.http_grpc" || bytes.Contains(l.GetTypedConfig().GetValue(), []byte("audited_total"))
 		})
 	}))
 	return []variant{
-		idle, wholePort, with("with 1 Allow rule", "", 0, 1),
+		idle, without("the timer for open requests", each(func(m *manager) { m.AccessLogOptions = nil })), wholePort, with("with 1 Allow rule", "", 0, 1),
 		with("with 20 Allow rules", "", 0, 20), with("with 10 Deny and 10 Allow rules", "", 10, 10), with("with 20 Allow rules in audit mode", configv1.PolicyModeAudit, 0, 20),
 	}
 }
