@@ -114,7 +114,7 @@ func (n Node) AttachUnderlay(ctx context.Context, pid int) error {
 func (n Node) attach(ctx context.Context, pid int, families []Family, extra [][]string) error {
 	_ = run(ctx, "ip", "link", "delete", n.veth()) // may not exist
 	outside := [][]string{
-		{"link", "add", n.veth(), "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(pid)},
+		{"link", "add", n.veth(), "type", "veth", "peer", "name", "eth0", "address", n.mac(), "netns", strconv.Itoa(pid)},
 		{"link", "set", n.veth(), "master", Bridge, "up"},
 	}
 	inside := [][]string{
