@@ -27,7 +27,7 @@ func isHashedFile(name string) bool {
 		return false
 	}
 	text := textHash.FindStringSubmatch(name)
-	return hexHash.MatchString(name) || text != nil && !word.MatchString(text[1])
+	return hexHash.MatchString(name) || len(text) > 1 && !word.MatchString(text[1])
 }
 
 // assetSegment returns the segment that also matches the next release's name of a file with a content hash, or "".

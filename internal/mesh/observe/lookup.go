@@ -6,7 +6,10 @@ import (
 )
 
 // LookupPath is the page of the agent's inspection API that resolves the values of NameParameter in the cluster's DNS.
-const LookupPath, NameParameter = "/v1/lookup", "name"
+const LookupPath = "/v1/lookup"
+
+// NameParameter is a hostname. It can be repeated.
+const NameParameter = "name"
 
 // MaxLookups limits the names in one request.
 const MaxLookups = 16

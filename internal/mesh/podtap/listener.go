@@ -14,8 +14,8 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
-// A Listener works for at most workPerSecond, after a burst. The kernel drops the copies that do not fit meanwhile.
-const workPerSecond, workBurst = 250 * time.Millisecond, 5 * time.Second
+// A Listener works for at most workBudget in each second, after a burst. The kernel drops the copies that do not fit meanwhile.
+const workBudget, workBurst = 250 * time.Millisecond, 5 * time.Second
 
 // ListenerConfig configures a Listener. All fields are required. Its functions are called on the goroutine of Run.
 type ListenerConfig struct {
@@ -58,7 +58,7 @@ func (l *Listener) Run(ctx context.Context) error {
 	defer l.socket.close()
 	stop := context.AfterFunc(ctx, l.socket.close)
 	defer stop()
-	work := rate.NewLimiter(rate.Limit(workPerSecond.Microseconds()), int(workBurst.Microseconds()))
+	work := rate.NewLimiter(rate.Limit(workBudget.Microseconds()), int(workBurst.Microseconds()))
 	for {
 		packets, held, err := l.socket.receive()
 		switch {
@@ -75,7 +75,7 @@ func (l *Listener) Run(ctx context.Context) error {
 		if err := l.socket.release(held); err != nil {
 			return err
 		}
-		spent := min(max(time.Since(start), workPerSecond/maxPackets), workBurst)
+		spent := min(max(time.Since(start), workBudget/maxPackets), workBurst)
 		if err := work.WaitN(ctx, int(spent.Microseconds())); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ const (
 
 var (
 	requestLine      = regexp.MustCompile(`^([A-Z][-A-Z_]*) (\S+) HTTP/1\.([01])\r?\n`)
-	requestLineStart = regexp.MustCompile(`^[A-Z][-A-Z_]*( [!-~]*( [HTP/1.0]*\r?)?)?$`)
+	requestLineStart = regexp.MustCompile(`^[A-Z][-A-Z_]*( [[:graph:]]*( [HTP/1.0]*\r?)?)?$`)
 	claimedName      = regexp.MustCompile(`^((?:[-\w]+\.)*[-\w]*[A-Za-z][-\w]*)\.?(?::\d*)?$`)
 )
 
@@ -61,7 +61,7 @@ func startsLike(data []byte, prefix string) bool {
 // hostname returns "" for an address, and for other text that is no DNS name.
 func hostname(text string) string {
 	m := claimedName.FindStringSubmatch(text)
-	if m == nil || len(m[1]) > maxName {
+	if len(m) < 2 || len(m[1]) > maxName {
 		return ""
 	}
 	return strings.Clone(strings.ToLower(m[1]))

@@ -4,10 +4,11 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/model/mesh"
@@ -73,7 +74,7 @@ func TestExcludedCallersInStreamsRecordsAndFiles(t *testing.T) {
 		must.NoError(t, json.Unmarshal(file, &restored))
 		must.NoError(t, json.Unmarshal(file, &oldFile))
 		oldRecord := must.Get(mesh.DecodePolicies(&meshv1.Workload{Rules: record.GetRules()}))(t)
-		if !reflect.DeepEqual([]*mesh.Rules{restored.Rules, must.Get(mesh.DecodePolicies(record))(t).Rules, oldFile.Rules, oldRecord.Rules}, []*mesh.Rules{rules, rules, rules.Basic(), rules.Basic()}) {
+		if !cmp.Equal([]*mesh.Rules{restored.Rules, must.Get(mesh.DecodePolicies(record))(t).Rules, oldFile.Rules, oldRecord.Rules}, []*mesh.Rules{rules, rules, rules.Basic(), rules.Basic()}) {
 			t.Fatalf("%+v becomes the file %s and the record %v", rules, file, record)
 		}
 		for _, call := range (mesh.Rule{Principals: identities, Ports: []uint32{1, 2, 3}}).Grants() {

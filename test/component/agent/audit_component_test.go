@@ -205,7 +205,7 @@ func (r *auditRig) underAudit(t *testing.T) {
 }
 
 func (r *auditRig) checkSignals(t *testing.T) {
-	wait.Contains(t, fmt.Sprintf(`envoy_aether_egress_audited_total{destination_host="%s",destination_port="81",protocol="tcp",source_namespace="shop",source_pod="client"} 1`, r.stranger.IP), func() string {
+	wait.Contains(t, fmt.Sprintf(`envoy_aether_egress_audited_total{destination_host=%q,destination_port="81",protocol="tcp",source_namespace="shop",source_pod="client"} 1`, r.stranger.IP), func() string {
 		page, _ := get(&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}, r.config.MetricsAddress+"/metrics")
 		return page
 	})
