@@ -34,6 +34,9 @@ func (n Node) Name() string { return "node-" + strconv.Itoa(int(n)) }
 
 func (n Node) veth() string { return strings.TrimSuffix(Bridge, "0") + strconv.Itoa(int(n)) }
 
+// mac is the same in each run of a node, so that the ARP entries of the other nodes stay valid.
+func (n Node) mac() string { return fmt.Sprintf("02:ae:00:00:01:%02x", int(n)) }
+
 // links maps interface names to their aliases. It does not read /sys, which may show a different
 // network namespace.
 func links(ctx context.Context) (map[string]string, error) {
