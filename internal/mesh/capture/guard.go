@@ -10,9 +10,9 @@ import (
 	"aether.io/aether/internal/mesh/netns"
 )
 
-// relayedTTL is the TTL that a Guard gives to the first packet of a connection that the node only relays.
+// RelayedTTL is the TTL that a Guard gives to the first packet of a connection that the node only relays.
 // A strict pod does not take such a connection for a probe. Unlike a mark, a TTL crosses into the pod.
-const relayedTTL = 8
+const RelayedTTL = 8
 
 // Guard manages the table "inet aether_host" in the node's own namespace. kube-proxy gives NodePort and
 // LoadBalancer clients the address from which the kubelet probes, and the table tells the two apart (ADR 0071).

@@ -24,7 +24,7 @@ func guardSets() (ipv4, ipv6 *nftables.Set) {
 
 // notRelayed matches the packets whose TTL, at an offset of the IP header, a Guard has not lowered.
 func notRelayed(offset uint32) []expr.Any {
-	return []expr.Any{networkHeader(offset, 1), &expr.Cmp{Op: expr.CmpOpGt, Register: firstWord, Data: []byte{relayedTTL}}}
+	return []expr.Any{networkHeader(offset, 1), &expr.Cmp{Op: expr.CmpOpGt, Register: firstWord, Data: []byte{RelayedTTL}}}
 }
 
 // guardChains lower the TTL of forwarded connections, and of local ones that were made to another address.
@@ -35,10 +35,10 @@ func guardChains(probeSources []netip.Addr) []chain {
 		return []expr.Any{load, &expr.Lookup{SourceRegister: firstWord, SetName: s.Name, SetID: s.ID}}
 	}
 	// The checksum is updated in words, so the IPv4 rule writes the TTL together with the protocol.
-	lower4 := []expr.Any{&expr.Immediate{Register: firstWord, Data: []byte{relayedTTL, unix.IPPROTO_TCP}}, &expr.Payload{
+	lower4 := []expr.Any{&expr.Immediate{Register: firstWord, Data: []byte{RelayedTTL, unix.IPPROTO_TCP}}, &expr.Payload{
 		OperationType: expr.PayloadWrite, SourceRegister: firstWord, Base: expr.PayloadBaseNetworkHeader, Offset: ttl4, Len: 2, CsumType: expr.CsumTypeInet, CsumOffset: 10,
 	}}
-	lower6 := []expr.Any{&expr.Immediate{Register: firstWord, Data: []byte{relayedTTL}}, &expr.Payload{
+	lower6 := []expr.Any{&expr.Immediate{Register: firstWord, Data: []byte{RelayedTTL}}, &expr.Payload{
 		OperationType: expr.PayloadWrite, SourceRegister: firstWord, Base: expr.PayloadBaseNetworkHeader, Offset: ttl6, Len: 1,
 	}}
 	to4 := slices.Concat(family(unix.NFPROTO_IPV4), syn(), member(set4, ipv4Destination()), is(networkHeader(9, 1), []byte{unix.IPPROTO_TCP}), notRelayed(ttl4))

@@ -1,12 +1,18 @@
 package plan
 
-import "net/netip"
+import (
+	"net/netip"
+	"slices"
+)
 
 // SetWatched sets the namespaces whose calls Envoy streams to the agent. It changes only Envoy's runtime.
 func (p *Planner) SetWatched(namespaces []string) {
 	p.watched = namespaces
 	p.dirty[unit{kind: nodeUnit}] = true
 }
+
+// IsWatched reports whether SetWatched has listed a namespace.
+func (p *Planner) IsWatched(namespace string) bool { return slices.Contains(p.watched, namespace) }
 
 // ClusterAddresses returns the addresses of all Services, endpoints, enrolled pods and nodes with port 0, and the
 // captured ports of load balancers. The list is unsorted, and has duplicates.

@@ -59,7 +59,7 @@ func (d *decoder) decode(p packet, now time.Time) {
 	case s.opens && p.inbound:
 		if d.c.Inbound != nil && !d.flows.has(s.flow) && !d.flows.has(pair) {
 			d.flows.add(s.flow)
-			d.c.Inbound(s.from.Addr(), s.to.Port())
+			d.inbound(s.from.Addr(), s.to.Port(), s.ttl)
 		}
 	case d.c.Outbound == nil:
 	case s.opens:
@@ -69,6 +69,12 @@ func (d *decoder) decode(p packet, now time.Time) {
 		d.dials.received(s, now)
 	default:
 		d.dials.sent(s, now)
+	}
+}
+
+func (d *decoder) inbound(source netip.Addr, port uint16, ttl uint8) {
+	if !d.c.IsProbe(source, port, ttl) {
+		d.c.Inbound(source, port)
 	}
 }
 
@@ -86,7 +92,7 @@ func (d *decoder) resolve(s segment) {
 type segment struct {
 	flow
 	tcp, opens bool
-	flags      byte
+	flags, ttl byte
 	payload    []byte
 }
 
@@ -96,9 +102,11 @@ func parse(data []byte) (s segment, valid bool) {
 	switch {
 	case len(data) >= 20 && data[0]>>4 == 4:
 		from, to, protocol = netip.AddrFrom4([4]byte(data[12:])), netip.AddrFrom4([4]byte(data[16:])), data[9]
+		s.ttl = data[8]
 		data = data[min(len(data), 4*int(data[0]&0xf)):]
 	case len(data) >= 40 && data[0]>>4 == 6:
 		from, to, protocol = netip.AddrFrom16([16]byte(data[8:])), netip.AddrFrom16([16]byte(data[24:])), data[6]
+		s.ttl = data[7]
 		data = data[40:]
 	}
 	switch {

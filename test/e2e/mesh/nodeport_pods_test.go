@@ -32,6 +32,11 @@ func TestPodsLongNodePortClientsCannotUseProbePorts(t *testing.T) {
 			// The path works in permissive mode, so the later refusal does not come from kube-proxy.
 			r.label(mesh.MTLSLabel + "-")
 			r.awaitCaller(fromHost, address, "")
+			r.Apply(`{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: all}, spec: {podSelector: {}, mode: Audit}}`)
+			r.Kubectl("wait", "--for=condition=Applied", "accesspolicy/all", waitFlag)
+			r.checkAudit(t, nil) // only probes
+			r.awaitCaller(fromHost, address, "")
+			r.checkAudit(t, []string{"plaintext 8080"})
 			r.label(strict)
 			r.awaitRefusal(fromHost, address)
 			// Administrators and kube-proxy list the node's rules with this program.

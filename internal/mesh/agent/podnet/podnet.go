@@ -58,6 +58,7 @@ type Spec struct {
 	Rules      *lifecycle.Rules // nil leaves the table as it is
 	ProbePorts []uint16
 	Plaintext  mesh.Plaintext
+	Tapped     bool // an audit or a watch must tell the plaintext callers from probes
 	// Generation identifies Destinations, which is not compared.
 	Generation   uint64
 	Destinations *capture.Destinations
@@ -341,7 +342,7 @@ func (w *Worker) write(spec Spec, repair bool) error {
 	}
 	previous := w.written
 	w.written = nil
-	guardErr := w.claim.Protect(spec.Rules.Table && spec.Rules.Strict && len(spec.ProbePorts) > 0)
+	guardErr := w.claim.Protect(spec.Rules.Table && (spec.Rules.Strict || spec.Tapped) && len(spec.ProbePorts) > 0)
 	if !spec.Rules.Table {
 		return w.table.Delete()
 	}

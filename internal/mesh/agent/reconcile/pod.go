@@ -267,6 +267,7 @@ func (r *Reconciler) configurePods() {
 			AwaitListeners: phase == lifecycle.Starting && r.loaded && r.sender.Accepted(r.planner.PodNeeds(p.SandboxID)),
 			AwaitIdle:      phase == lifecycle.Draining,
 			Egress:         r.egressSpec(p),
+			Tapped:         p.audit.hasAccess() || r.planner.IsWatched(p.Namespace),
 			Boundary:       p.boundaryRules(outsideServices),
 		}
 		if phase != lifecycle.Blocked { // the peers of a blocked pod fall back to plaintext, which must fail

@@ -40,6 +40,7 @@ func (r *Reconciler) SetWatched(namespaces []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.planner.SetWatched(namespaces)
+	r.schedule.requested.Store(true)
 	r.c.Wake.Send()
 }
 

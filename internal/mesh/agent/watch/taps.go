@@ -9,6 +9,7 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/agent/egresslog"
+	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/netns"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sandbox"
@@ -89,12 +90,8 @@ func (t *taps) start(ctx context.Context, target Target) (opened *podtap.Tap) {
 	c := t.config(target)
 	c.Pod = target.Sandbox.NetNS
 	sources, err := t.node.ProbeSources(target.Sandbox)
-	if report := c.Inbound; report != nil {
-		c.Inbound = func(source netip.Addr, port uint16) {
-			if !slices.Contains(target.ProbePorts, port) || !slices.Contains(sources, source) {
-				report(source, port)
-			}
-		}
+	c.IsProbe = func(source netip.Addr, port uint16, ttl uint8) bool {
+		return ttl > capture.RelayedTTL && slices.Contains(target.ProbePorts, port) && slices.Contains(sources, source)
 	}
 	if err == nil {
 		opened, err = podtap.Open(ctx, c)
