@@ -92,7 +92,7 @@ func (o *auditOptions) run(ctx context.Context, out io.Writer) error {
 		"warning": r.Result != policyaudit.Clean || r.Count(observe.EffectWarning) > 0,
 	}
 	if err == nil && fails[o.failOn] {
-		return checkError{fmt.Errorf("the audit fails --fail-on %s", o.failOn)}
+		return checkError{fmt.Errorf("the result is %s, which fails --fail-on %s", r.Result, o.failOn)}
 	}
 	return err
 }

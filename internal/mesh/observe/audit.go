@@ -99,6 +99,8 @@ type Finding struct {
 	Names     []string     `json:"names,omitempty"` // see mesh.Connection.Resolved
 	// Endpoints holds the outside endpoints of the Service that was dialed.
 	Endpoints []netip.AddrPort `json:"endpoints,omitempty"`
+	// Unpolled means that the pod has dialed an address of the Host that the agent's own lookups had not returned.
+	Unpolled bool `json:"unpolled,omitempty"`
 	// Confirmed means that Envoy has found a request denied under the current policies.
 	Confirmed bool `json:"confirmed,omitempty"`
 }

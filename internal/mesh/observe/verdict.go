@@ -99,7 +99,7 @@ func (f Finding) checkCall(rules *mesh.Rules, c mesh.Call) Verdict {
 	case !possibly:
 		return Verdict{EffectDenied, "no rule allows the call", true}
 	case f.Confirmed:
-		return Verdict{EffectDenied, conditions + " deny the request; fix the caller or that rule", false}
+		return Verdict{EffectDenied, conditions + " deny the request; check the caller, that rule, and the agent's log for an issuer or a service that fails", false}
 	case f.Old:
 		return Verdict{EffectUnknown, "the stream is older than " + conditions + "; restart the caller, so that it opens a new one", false}
 	}
@@ -165,6 +165,8 @@ func (f Finding) checkConnection(e *mesh.Egress, c mesh.Connection) Verdict {
 		return Verdict{EffectDenied, "no rule allows the connection", true}
 	case d.OtherServer:
 		return Verdict{EffectRedirected, "the cluster's DNS has not given this address for " + c.Claimed + ", and enforcement uses that DNS; check the pod's hostAliases and dnsConfig", true}
+	case d.Polled && f.Unpolled:
+		return Verdict{EffectDenied, "the addresses of the hostname change faster than the agent resolves it", true}
 	case d.Delayed:
 		return Verdict{EffectWarning, "each connection would wait 500 ms, because the server speaks first", true}
 	case d.Polled:

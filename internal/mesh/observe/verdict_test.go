@@ -39,6 +39,8 @@ func TestCheckOfOutsideConnections(t *testing.T) {
 		return Finding{Subject: Subject{Dial: Dial{Port: 5432, Opening: Opening{sent, claimed}}}, Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, Names: names}
 	}
 	pooled, service := dial(SentUnknown, ""), dial(SentOther, "")
+	rotating := dial(SentOther, "", "db.test")
+	rotating.Unpolled = true
 	pooled.Old, pooled.Open = true, true
 	service.Endpoints = []netip.AddrPort{netip.MustParseAddrPort("203.0.113.1:5432")}
 	for name, c := range map[string]struct {
@@ -52,6 +54,7 @@ func TestCheckOfOutsideConnections(t *testing.T) {
 		"an older connection and no rule":     {"203.0.113.0/24", pooled, EffectDenied},
 		"one address of a name":               {"192.0.2.1/32", dial(SentOther, "", "db.test"), EffectWarning},
 		"a fixed address":                     {"192.0.2.1/32", dial(SentOther, ""), ""},
+		"rotating addresses":                  {"db.test", rotating, EffectDenied},
 		"a greeting":                          {"db.test", dial(SentNothing, "", "db.test"), EffectWarning},
 		"hostAliases":                         {"db.test", dial(SentTLS, "db.test"), EffectRedirected},
 		"an unreadable name":                  {"db.test", dial(SentUnreadable, "", "db.test"), EffectUnknown},

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"golang.org/x/crypto/cryptobyte"
 	"golang.org/x/net/http2"
@@ -80,6 +81,9 @@ func request(line [][]byte, headers []byte) (sent observe.Sent, host string, fin
 	sent = observe.SentHTTP
 	if minor == "0" {
 		sent = observe.SentHTTP10
+	}
+	if strings.ContainsFunc(target, func(r rune) bool { return r > unicode.MaxASCII }) { // Envoy never reads the Host
+		return sent, "", true
 	}
 	for header := range strings.Lines(string(headers)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(header), ":")

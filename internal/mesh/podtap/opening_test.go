@@ -33,6 +33,7 @@ func openings() map[string]string {
 		"GET / HTTP/1.0\r\n\r\nHost: a.test\r\n":           "{http/1.0 }",
 		"GET http://a.test/ HTTP/1.1\r\n":                  "{proxy a.test}",
 		"CONNECT a.test:443 HTTP/1.1\r\n":                  "{proxy a.test}",
+		"GET /?q=café HTTP/1.1\r\n":                        "{http }",
 		"GET key\r\n":                                      "{other }",
 		"SSH-2.0-OpenSSH\r\n":                              "{other }",
 		"GET /" + strings.Repeat("a", maxOpeningBytes):     "{unreadable }",

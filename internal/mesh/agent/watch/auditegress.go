@@ -152,6 +152,8 @@ func (p *auditedPod) addDial(e *egress, d dial, c *cluster) {
 	case d.Old:
 		p.gap("overflow: too many outside connections are older than the audit; restart the pod", d.at)
 	}
+	polled := e.lookups[calls.Dial.Host]
+	calls.Unpolled = !d.Old && len(polled) > 0 && !slices.Contains(polled, d.Remote.Addr())
 	effect := calls.Check(*p.target.Policies).Effect
 	if effect != "" {
 		calls.Count = 1

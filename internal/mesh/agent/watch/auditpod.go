@@ -145,6 +145,7 @@ func (p *auditedPod) add(calls observe.Finding, now time.Time) *finding {
 	}
 	f.Names, f.Endpoints = calls.Names, calls.Endpoints
 	f.Confirmed = f.Confirmed || calls.Confirmed
+	f.Unpolled = f.Unpolled || calls.Unpolled
 	allPaths := addSamples(&f.Paths, calls.Paths, maxPaths)
 	allAddresses := addSamples(&f.Addresses, calls.Addresses, maxAddresses)
 	f.More = f.More || calls.More || !allPaths || !allAddresses
