@@ -94,6 +94,9 @@ func grantsOf(calls []observe.Call, trustDomain string, n notes) grants {
 		switch c.Kind {
 		case observe.HTTP:
 			gs.at(g).http[c.Method] = append(gs.at(g).http[c.Method], c.Paths...)
+			if slices.Contains(c.Paths, "/{id}") {
+				n.add("The pattern /{id} at port %d matches every path with one segment, such as /admin. Exclude such paths with notPaths.", c.Port)
+			}
 			if slices.ContainsFunc(c.Paths, isFallback) {
 				n.add("%s sent paths to port %d that only a pattern with a final /* matches, such as a path with an empty segment.", g.caller, c.Port)
 			}
