@@ -25,7 +25,7 @@ const (
 
 var (
 	requestLine      = regexp.MustCompile(`^([A-Z][-A-Z_]*) (\S+) HTTP/1\.([01])\r?\n`)
-	requestLineStart = regexp.MustCompile(`^[A-Z][-A-Z_]*( [[:graph:]]*( [HTP/1.0]*\r?)?)?$`)
+	requestLineStart = regexp.MustCompile(`^[A-Z][-A-Z_]*( \S*( [HTP/1.0]*\r?)?)?$`)
 	claimedName      = regexp.MustCompile(`^((?:[-\w]+\.)*[-\w]*[A-Za-z][-\w]*)\.?(?::\d*)?$`)
 )
 
