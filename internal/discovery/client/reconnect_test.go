@@ -201,6 +201,7 @@ func TestRejectedClientCertificateIsRenewed(t *testing.T) {
 	issuer := c.CA
 	c.Answer(func(req *discoveryv1.BootstrapRequest) (*discoveryv1.BootstrapResponse, error) {
 		answer := c.Issue(issuer, req, controller.ProxyID, time.Hour)
+		answer.TrustBundleDer = [][]byte{c.CA.Root.Raw, nextCA.Root.Raw}
 		issuer = nextCA
 		return answer, nil
 	})
