@@ -32,10 +32,10 @@ type grant struct {
 
 func (c *converter) readAuthorizations() {
 	for _, s := range c.Subjects(kindMeshTLS) {
-		c.authentications[s] = c.readMeshTLS(s)
+		c.authentications[referenceTo(group, s)] = c.readMeshTLS(s)
 	}
 	for _, s := range c.Subjects(kindNetwork) {
-		c.authentications[s] = c.readNetworks(s)
+		c.authentications[referenceTo(group, s)] = c.readNetworks(s)
 	}
 	for _, s := range c.Subjects("ServerAuthorization") {
 		c.readServerAuthorization(s)
@@ -72,7 +72,7 @@ func (c *converter) readServerAuthorization(s *migrate.Subject) {
 		return
 	}
 	allowed, tls := c.clientsOf(clusterClients), spec.Client.MeshTLS
-	if spec.Client.Networks != nil {
+	if len(spec.Client.Networks) > 0 {
 		allowed = c.fromNetworks(s, "spec.client.networks", spec.Client.Networks)
 	}
 	switch {
@@ -88,7 +88,7 @@ func (c *converter) readServerAuthorization(s *migrate.Subject) {
 		allowed = withIdentities(s, allowed, identities)
 	}
 	c.attach(grant{Subject: s, clients: allowed}, "spec.server", func(to *server) bool {
-		return to.Key.Name == spec.Server.Name || selector.Matches(labels.Set(to.Meta.Labels))
+		return to.Key.Name == spec.Server.Name || spec.Server.Name == "" && selector.Matches(labels.Set(to.Meta.Labels))
 	})
 }
 
@@ -110,9 +110,9 @@ func (c *converter) readAuthorizationPolicy(s *migrate.Subject) {
 		return
 	}
 	g, target := grant{Subject: s, clients: c.required(s, spec.Required)}, spec.TargetRef
-	g.route = c.routes[reference{target.Group, target.Kind, s.Key.Namespace, target.Name}]
+	g.route = c.routes[reference{target.Group, target.Kind, s.Key.Namespace, target.Name}.folded()]
 	c.attach(g, "spec.targetRef", func(to *server) bool {
-		named := target.Group == group && target.Kind == kindServer && target.Name == to.Key.Name
+		named := target.is(group, kindServer) && target.Name == to.Key.Name
 		return named || target.isCore(object.Namespace) && target.Name == s.Key.Namespace || slices.Contains(to.routes, g.route)
 	})
 }
@@ -122,14 +122,15 @@ func (c *converter) required(s *migrate.Subject, refs []reference) clients {
 	const field = "spec.requiredAuthenticationRefs"
 	var identities, addresses []clients
 	for i, ref := range refs {
-		found, exists := c.authentications[c.Subject(ref.Kind, cmp.Or(ref.Namespace, s.Key.Namespace), ref.Name)]
+		ref.Namespace = cmp.Or(ref.Namespace, s.Key.Namespace)
+		found, exists := c.authentications[ref.folded()]
 		switch {
 		case ref.isCore(kindServiceAccount):
 			identities = append(identities, clients{meshed: []configv1.AccessSource{ref.serviceAccount(s.Key.Namespace)}})
-		case !exists || ref.Group != group:
+		case !exists:
 			s.Unsupported(fmt.Sprintf("%s[%d]", field, i), "allows no caller, because the input has no %s %s in the group %q", ref.Kind, ref.Name, ref.Group)
 			return clients{}
-		case ref.Kind == kindMeshTLS:
+		case ref.is(group, kindMeshTLS):
 			identities = append(identities, found)
 		default:
 			addresses = append(addresses, found)

@@ -104,9 +104,22 @@ func (r reference) serviceAccount(namespace string) configv1.AccessSource {
 	return configv1.AccessSource{Namespace: cmp.Or(r.Namespace, namespace), ServiceAccount: &r.Name}
 }
 
-func (r reference) isCore(kind object.Kind) bool {
-	return r.Kind == kind && (r.Group == "" || r.Group == "core")
+// folded returns the reference for comparisons. Linkerd ignores the letter case of groups and kinds.
+func (r reference) folded() reference {
+	r.Group = strings.ToLower(cmp.Or(r.Group, "core"))
+	r.Kind = object.Kind(strings.ToLower(string(r.Kind)))
+	return r
 }
+
+func referenceTo(apiGroup string, s *migrate.Subject) reference {
+	return reference{apiGroup, s.Key.Kind, s.Key.Namespace, s.Key.Name}.folded()
+}
+
+func (r reference) is(apiGroup string, kind object.Kind) bool {
+	return r.folded() == reference{apiGroup, kind, r.Namespace, r.Name}.folded()
+}
+
+func (r reference) isCore(kind object.Kind) bool { return r.is("", kind) }
 
 // fromIdentities converts names such as web.shop.serviceaccount.identity.linkerd.cluster.local.
 func (c *converter) fromIdentities(s *migrate.Subject, field string, names []string) (list []configv1.AccessSource) {

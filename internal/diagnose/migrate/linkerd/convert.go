@@ -11,6 +11,9 @@ import (
 	"aether.io/aether/internal/routing/foreign"
 )
 
+// widens starts the findings for calls that Linkerd denies and the result allows.
+const widens = "allows more than Linkerd: "
+
 // converter holds the state of one call to Convert.
 type converter struct {
 	*migrate.Conversion
@@ -19,12 +22,12 @@ type converter struct {
 	pods            []*pod
 	servers         []*server
 	routes          map[reference]*route
-	authentications map[*migrate.Subject]clients
+	authentications map[reference]clients
 }
 
 // Convert adds the replacements of Linkerd's objects and annotations to a conversion.
 func Convert(conversion *migrate.Conversion) {
-	c := &converter{Conversion: conversion, routes: map[reference]*route{}, authentications: map[*migrate.Subject]clients{}}
+	c := &converter{Conversion: conversion, routes: map[reference]*route{}, authentications: map[reference]clients{}}
 	c.readSettings()
 	c.readPods()
 	c.readServers()
@@ -35,6 +38,7 @@ func Convert(conversion *migrate.Conversion) {
 	}
 	c.convertDefaults()
 	c.convertEgress()
+	c.noteProfiles()
 	c.Note(migrate.Info, "a caller that is still in Linkerd has no identity in Aether, and the policies also apply to pods that had no Linkerd proxy")
 }
 
@@ -58,6 +62,25 @@ func (c *converter) readSettings() {
 // namespaces returns the namespaces of the input that can join Aether's mesh.
 func (c *converter) namespaces() []string {
 	return slices.DeleteFunc(c.Namespaces(), func(name string) bool { return !c.Config.Analysis.MayJoinMesh(name) })
+}
+
+// noteProfiles reports the ServiceProfiles, which never check access.
+func (c *converter) noteProfiles() {
+	for _, s := range c.Subjects("ServiceProfile") {
+		var spec struct {
+			Routes []struct {
+				Name      string          `json:"name"`
+				Condition json.RawMessage `json:"condition"`
+				Classes   json.RawMessage `json:"responseClasses"`
+				Retryable json.RawMessage `json:"isRetryable" unsupported:"set retries in an HTTPRoute for the Service"`
+				Timeout   json.RawMessage `json:"timeout" unsupported:"set the timeout in an HTTPRoute for the Service"`
+			} `json:"routes"`
+			Budget    json.RawMessage `json:"retryBudget" differs:"Aether's default applies"`
+			Overrides json.RawMessage `json:"dstOverrides" unsupported:"list the backends in an HTTPRoute for the Service"`
+		}
+		s.Decode(&spec)
+		s.Differs("spec.routes", "Aether's metrics do not have these routes")
+	}
 }
 
 func (c *converter) convertEgress() {

@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
@@ -76,10 +77,18 @@ func (c *converter) namespaceDefault(name string) (*migrate.Subject, level) {
 }
 
 func (c *converter) convertDefaults() {
+	if c.mesh.DefaultPolicy != foreign.LinkerdOpenPolicy && c.mesh.DefaultPolicy != "audit" {
+		c.Native(c.mesh.Source).Differs("proxy.defaultInboundPolicy", widens+"only the namespaces of the input get a replacement; repeat it for each new namespace, or set mesh.defaultAccess")
+	}
 	for _, name := range c.namespaces() {
 		c.convertNamespace(c.namespace(name))
 	}
 	for _, p := range c.pods {
+		for _, port := range p.probePorts {
+			if p.levelOf(port) < clusterClients && !foreign.IsLinkerdPort(intstr.FromInt32(port)) {
+				p.noteProbes(p.Subject, "", port)
+			}
+		}
 		_, inherited := c.namespaceDefault(p.Key.Namespace)
 		special := p.level != inherited || p.level == clusterClients || p.annotations[foreign.LinkerdIdentityAnnotation] != "" ||
 			slices.ContainsFunc(p.ports, func(port int32) bool { return p.levelOf(port) != inherited })
@@ -135,6 +144,7 @@ func (c *converter) openOtherPorts(s *migrate.Subject, policy *configv1.AccessPo
 		allowed := c.clientsOf(c.commonLevel(s, pods, port))
 		if allowed.meshed != nil {
 			open = append(open, port)
+			c.noteLaterPods(s, policy, port)
 		}
 		if allowed.plaintext != nil {
 			spec.PlaintextPorts = append(spec.PlaintextPorts, allowed.plaintext.entry(port))
@@ -143,6 +153,24 @@ func (c *converter) openOtherPorts(s *migrate.Subject, policy *configv1.AccessPo
 	for ports := range slices.Chunk(open, maxPorts) {
 		spec.Rules = append(spec.Rules, configv1.AccessPolicyRule{Action: configv1.AccessAllow, From: allIdentities(), Ports: ports})
 	}
+}
+
+// noteLaterPods reports the Servers whose port a policy opens, if a later pod can match both selectors.
+func (c *converter) noteLaterPods(s *migrate.Subject, policy *configv1.AccessPolicy, port int32) {
+	for _, o := range c.servers {
+		if o.port == port && o.Key.Namespace == policy.Namespace && !conflicts(*o.PodSelector, policy.Spec.PodSelector) {
+			s.Differs("", widens+"port %d would be open on a later pod that %s selects too; convert again before you add one", port, o.Key)
+		}
+	}
+}
+
+func conflicts(a, b configv1.PodSelector) bool {
+	for name, value := range a.MatchLabels {
+		if other, exists := b.MatchLabels[name]; exists && other != value {
+			return true
+		}
+	}
+	return false
 }
 
 // commonLevel returns the lowest default policy that some pods have for a port. A port with a Server has none, and a

@@ -32,6 +32,14 @@ func cart(spec string) string {
 	return manifest("Server", "cart", "podSelector: {matchLabels: {app: cart}}, "+spec)
 }
 
+func otherPod(labels, container string) string {
+	return fmt.Sprintf("---\n{apiVersion: v1, kind: Pod, metadata: {name: other, namespace: shop, labels: {%s}}, spec: {containers: [{name: a, %s}]}}\n", labels, container)
+}
+
+func settings(proxy string) string {
+	return "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: linkerd-config, namespace: linkerd}, data: {values: 'proxy: {" + proxy + "}'}}\n"
+}
+
 func authorize(kind, name, required string) string {
 	return manifest("AuthorizationPolicy", name, fmt.Sprintf("targetRef: {group: policy.linkerd.io, kind: %s, name: %s}, requiredAuthenticationRefs: [%s]", kind, name, required))
 }
@@ -84,20 +92,31 @@ func TestConvertedPoliciesDecideLikeLinkerd(t *testing.T) {
 			manifests: port + routeFor("web", "path: {value: /api}") + routeFor("ops", "path: {value: /api/admin}") + routeFor("job", "path: {value: /api}, method: PUT"),
 			allowed:   "web 80 GET /api/a,ops 80 PUT /api/admin/a,job 80 PUT /api/a", denied: "web 80 GET /,web 80 GET /api/admin,web 80 PUT /api/a,job 80 PUT /api/admin,ops 80 GET /api",
 		},
-		"unrouted request": {manifests: port + forWeb + routeFor("ops", "path: {value: /a}"), allowed: "web 80 GET /a", denied: "web 80 GET /b"},
+		"route for all requests": {manifests: port + routeFor("web", ""), allowed: "web 80 GET /a", denied: "web 80 CONNECT /"},
+		"kind in lower case":     {manifests: port + strings.ReplaceAll(forWeb+routeFor("ops", "path: {value: /a}"), "kind: Server", "kind: server"), allowed: "web 80 GET /a", denied: "web 80 GET /b"},
+		"no networks":            {manifests: port + manifest("ServerAuthorization", "a", "server: {name: cart}, client: {networks: [], unauthenticated: true}"), allowed: "web 80", prints: "10.0.0.0/8"},
+		"probe":                  {manifests: port + otherPod("app: cart", "ports: [{name: http, containerPort: 80}], livenessProbe: {httpGet: {port: 80}}"), prints: "spec.port: " + widens + "the pod's node"},
+		"pod without the name":   {namespace: byDefault + "deny", manifests: port + forWeb + otherPod("app: cart", ""), prints: "spec.port: " + widens + "the rules also"},
+		"later pod":              {manifests: port + otherPod("team: a", "") + manifest("Server", "admin", "podSelector: {matchLabels: {team: a}}, port: 90"), prints: widens + "port 90"},
+		"cluster default":        {manifests: settings("defaultInboundPolicy: deny"), denied: "web 80", prints: "proxy.defaultInboundPolicy: " + widens},
+		"profile for metrics":    {manifests: manifest("ServiceProfile", "cart", "routes: [{name: a, condition: {method: GET}}]"), prints: "ServiceProfile/shop/cart: different"},
+		"unrouted request":       {manifests: port + forWeb + routeFor("ops", "path: {value: /a}"), allowed: "web 80 GET /a", denied: "web 80 GET /b"},
 
-		"regular expression":   {unsupported: true, manifests: port + routeFor("web", "") + routeFor("ops", "path: {type: RegularExpression, value: '/a/.+'}"), allowed: "web 80 GET /b", denied: "web 80 GET /a/1"},
-		"identity and network": {unsupported: true, manifests: port + network + authorize("Server", "cart", web+", "+office), denied: "web 80,plaintext 80"},
-		"other trust domain":   {unsupported: true, manifests: port + identities("web.shop.serviceaccount.identity.linkerd.other"), denied: "web 80"},
-		"unknown port":         {unsupported: true, manifests: cart("port: grpc") + forWeb, denied: "web 80,web 90"},
-		"unknown field":        {unsupported: true, manifests: cart("port: 80, Port: 90") + forWeb, denied: "web 80", prints: "spec.Port: the field is unknown"},
-		"wrong type":           {unsupported: true, manifests: cart("port: [80]") + forWeb, denied: "web 80", prints: "spec.port: the value has the wrong type"},
-		"invalid result":       {unsupported: true, manifests: port + routeFor("web", "path: {value: '/a b'}"), denied: "web 80", prints: "would be invalid"},
-		"invalid selector":     {unsupported: true, manifests: manifest("Server", "cart", "podSelector: {matchLabels: {app: '?'}}, port: 80"), denied: "web 80"},
-		"injected label":       {unsupported: true, manifests: manifest("Server", "cart", "podSelector: {matchLabels: {linkerd.io/proxy-deployment: cart}}, port: 80"), denied: "web 80"},
-		"missing Server":       {unsupported: true, manifests: forWeb, denied: "job 80"},
-		"unknown default":      {unsupported: true, namespace: byDefault + "Deny", denied: "web 80"},
-		"unknown kind":         {unsupported: true, manifests: manifest("HTTPLocalRateLimitPolicy", "a", ""), allowed: "web 80"},
+		"regular expression":     {unsupported: true, manifests: port + routeFor("web", "") + routeFor("ops", "path: {type: RegularExpression, value: '/a/.+'}"), allowed: "web 80 GET /b", denied: "web 80 GET /a/1"},
+		"identity and network":   {unsupported: true, manifests: port + network + authorize("Server", "cart", web+", "+office), denied: "web 80,plaintext 80"},
+		"ignored route":          {unsupported: true, manifests: port + strings.Replace(routeFor("web", ""), "name: cart", "name: cart, port: 80", 1), denied: "web 80", prints: "spec.parentRefs[0]"},
+		"route of a gRPC port":   {unsupported: true, manifests: cart("port: 80, proxyProtocol: gRPC") + routeFor("web", ""), denied: "web 80"},
+		"other trust domain":     {unsupported: true, manifests: port + identities("web.shop.serviceaccount.identity.linkerd.other"), denied: "web 80"},
+		"unknown port":           {unsupported: true, manifests: cart("port: grpc") + forWeb, denied: "web 80,web 90"},
+		"unknown field":          {unsupported: true, manifests: cart("port: 80, Port: 90") + forWeb, denied: "web 80", prints: "spec.Port: the field is unknown"},
+		"wrong type":             {unsupported: true, manifests: cart("port: [80]") + forWeb, denied: "web 80", prints: "spec.port: the value has the wrong type"},
+		"invalid result":         {unsupported: true, manifests: port + routeFor("web", "path: {value: '/a b'}"), denied: "web 80", prints: "would be invalid"},
+		"invalid selector":       {unsupported: true, manifests: manifest("Server", "cart", "podSelector: {matchLabels: {app: '?'}}, port: 80"), denied: "web 80"},
+		"injected label":         {unsupported: true, manifests: manifest("Server", "cart", "podSelector: {matchLabels: {linkerd.io/proxy-deployment: cart}}, port: 80"), denied: "web 80"},
+		"missing Server":         {unsupported: true, manifests: forWeb, denied: "job 80"},
+		"unknown default":        {unsupported: true, namespace: byDefault + "Deny", denied: "web 80"},
+		"profile with a timeout": {unsupported: true, manifests: manifest("ServiceProfile", "cart", "routes: [{timeout: 1s}]"), prints: "spec.routes[0].timeout"},
+		"unknown kind":           {unsupported: true, manifests: manifest("HTTPLocalRateLimitPolicy", "a", ""), allowed: "web 80"},
 		"wider policy in Aether": {
 			unsupported: true, denied: "job 80", prints: "AET0020",
 			manifests: port + "---\n{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: cart, namespace: shop}, spec: {podSelector: {}, allow: [{from: [{namespace: '*'}]}]}}\n",

@@ -33,6 +33,7 @@ type pod struct {
 	annotations map[string]string // They include those of the namespace.
 	level       level
 	ports       []int32 // These are the TCP ports that its containers and Services declare.
+	probePorts  []int32
 	namedPorts  map[string][]int32
 	hasPolicy   bool // The policy of a workload already selects it.
 }
@@ -68,6 +69,9 @@ func (p *pod) readPorts(o *corev1.Pod, services []*corev1.Service) {
 			p.namedPorts[name] = append(p.namedPorts[name], port)
 		}
 	}
+	for _, port := range mesh.ProbePorts(o) {
+		p.probePorts = append(p.probePorts, int32(port))
+	}
 	for _, container := range slices.Concat(o.Spec.Containers, o.Spec.InitContainers) {
 		for _, port := range container.Ports {
 			add(port.Name, port.ContainerPort, port.Protocol)
@@ -79,6 +83,13 @@ func (p *pod) readPorts(o *corev1.Pod, services []*corev1.Service) {
 				add("", analyze.TargetPort(o, &port), port.Protocol)
 			}
 		}
+	}
+}
+
+// noteProbes reports a restricted port that the kubelet probes. Linkerd opens the probe's path, and Aether the port.
+func (p *pod) noteProbes(s *migrate.Subject, field string, port int32) {
+	if slices.Contains(p.probePorts, port) {
+		s.Differs(field, widens+"the pod's node can send any request to the probe port %d; other callers need a rule even for the probe's path", port)
 	}
 }
 

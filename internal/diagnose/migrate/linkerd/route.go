@@ -36,7 +36,7 @@ type route struct {
 }
 
 func isServer(ref gatewayv1.ParentReference) bool {
-	return object.Kind(ptr.Deref(ref.Kind, "")) == kindServer && ptr.Deref(ref.Group, group) == group
+	return reference{Group: string(ptr.Deref(ref.Group, group)), Kind: object.Kind(ptr.Deref(ref.Kind, ""))}.is(group, kindServer)
 }
 
 func (c *converter) readRoutes() {
@@ -69,8 +69,14 @@ func (c *converter) addRoute(s *migrate.Subject, apiGroup string, spec routeSpec
 		return
 	}
 	r := &route{Subject: s}
-	c.routes[reference{apiGroup, s.Key.Kind, s.Key.Namespace, s.Key.Name}] = r
+	c.routes[referenceTo(apiGroup, s)] = r
 	r.readMatches(spec)
+	for i, ref := range spec.ParentRefs {
+		if isServer(ref) && (ref.Port != nil || ref.SectionName != nil || key.Resolve(s.Key.Namespace, ref.Namespace, ref.Name).Namespace != s.Key.Namespace) {
+			valid = false
+			s.Unsupported(fmt.Sprintf("spec.parentRefs[%d]", i), "Linkerd ignores a route that names a Server with a port, a section or another namespace; fix or delete the route")
+		}
+	}
 	for _, to := range c.servers {
 		names := func(ref gatewayv1.ParentReference) bool {
 			return isServer(ref) && key.Resolve(s.Key.Namespace, ref.Namespace, ref.Name) == key.NameOf(to.Key)
@@ -80,7 +86,7 @@ func (c *converter) addRoute(s *migrate.Subject, apiGroup string, spec routeSpec
 		}
 		to.routes = append(to.routes, r)
 		to.Differs("", "a request that matches no route gets 403 instead of 404, and so does a path with dot segments or needless percent-encoding")
-		if !valid || to.ProxyProtocol == "opaque" || to.ProxyProtocol == "TLS" {
+		if !valid || slices.Contains([]string{"opaque", "TLS", "gRPC"}, to.ProxyProtocol) { // Linkerd ignores the HTTPRoutes of such a Server.
 			to.Close("", "%s cannot be converted for this Server; write its rules in the AccessPolicy", s.Key)
 		}
 	}
@@ -128,8 +134,14 @@ func (s *server) requests(g grant) (list []configv1.HTTPAccess, all bool) {
 		list = append(list, entries...)
 	}
 	unconditional := func(e configv1.HTTPAccess) bool { return reflect.ValueOf(e).IsZero() }
-	if len(s.routes) == 0 || slices.ContainsFunc(list, unconditional) {
-		return nil, true
+	switch {
+	case len(s.routes) > 0 && !slices.ContainsFunc(list, unconditional):
+		return list, false
+	case g.route == nil:
+	case !slices.ContainsFunc(s.grants, func(o grant) bool { return len(o.plaintext) > 0 }):
+		return []configv1.HTTPAccess{{Paths: []configv1.AccessPath{"/*"}}}, false // A route authorizes only HTTP.
+	default:
+		g.Differs("spec.targetRef", widens+"port %d also accepts other protocols than HTTP, because a rule for requests would refuse callers outside the mesh", s.port)
 	}
-	return list, false
+	return nil, true
 }

@@ -93,6 +93,12 @@ func (c *converter) convertServer(s *server) {
 	if s.ProxyProtocol != "" && s.ProxyProtocol != "unknown" {
 		s.Info("spec.proxyProtocol", "Aether takes the protocol from the Service's port")
 	}
+	for _, p := range s.pods {
+		p.noteProbes(s.Subject, "spec.port", s.port)
+		if s.Port.StrVal != "" && p.namedPorts[s.Port.StrVal] == nil && p.levelOf(s.port) != allClients {
+			s.Differs("spec.port", widens+"the rules also apply to port %d of selected pods that have no port named %q", s.port, s.Port.StrVal)
+		}
+	}
 	byDefault := readLevel(s.Subject, "spec.accessPolicy", cmp.Or(s.AccessPolicy, "deny"))
 	s.grants = append(s.grants, grant{Subject: s.Subject, clients: c.clientsOf(byDefault)})
 	s.addRules(policy)
