@@ -30,6 +30,9 @@ func TestConvertedIstioGatewayKeepsOrderAndChecks(t *testing.T) {
 		{"other.example.com", "/api/debug", http.StatusOK, "second"},
 		{"shop.example.com", "/api/debug", http.StatusForbidden, ""},
 		{"SHOP.example.com:1", "/api/x/../%64ebug", http.StatusForbidden, ""},
+		{"shop.example.com", "/api/cart", http.StatusOK, "second"},
+		{"shop.example.com:1", "/api/cart", http.StatusForbidden, ""},
+		{"shop.example.com", "/api?access_token=forged", http.StatusUnauthorized, ""},
 		{"office.example.com", "/api", http.StatusForbidden, ""},
 	} {
 		status, body := w.Get(t.Context(), w.client, port, c.host, c.path)

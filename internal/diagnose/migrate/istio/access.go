@@ -27,9 +27,11 @@ func (c *converter) convertAccess() {
 
 func (c *converter) convertBinding(b *binding) {
 	var rules []accessRule
-	for _, cl := range b.clauses {
-		for _, r := range c.rulesOf(b, cl) {
-			rules = mergeRule(rules, r)
+	for _, whole := range where(b.clauses, func(cl clause) bool { return b.tokens == nil || !cl.has(queryAttribute) }) {
+		for _, cl := range b.separateHostPorts(whole) {
+			for _, r := range c.rulesOf(b, cl) {
+				rules = mergeRule(rules, r)
+			}
 		}
 	}
 	if len(rules) == 0 && len(b.clauses) > 0 && !b.allows() && b.tokens == nil {
@@ -47,9 +49,16 @@ func (c *converter) convertBinding(b *binding) {
 	if b.closesOtherPorts() {
 		c.closeOtherPorts(b)
 	}
-	if !b.atPod() {
+	if b.atPod() {
+		c.noteBothPaths(b)
+	} else {
 		c.separateLayers(b)
 	}
+	if b.dependsOnOthers() {
+		c.noteLaterPods(b.Subject, b.scope)
+	}
+	b.noteTokenPlaces()
+	c.denyDisabledPorts(b)
 	c.keepPlaintext(b)
 }
 
@@ -174,7 +183,8 @@ func (c *converter) requestRules(b *binding, cl clause, r accessRule, ports []in
 func (b *binding) noteDeclaredPorts(cl clause) {
 	switch {
 	case b.tokens != nil && (len(b.ports) > 0 || len(b.labels) == 0):
-		b.Differs(cl.field, "the pods fetch the keys, and verify tokens only on the ports that their Services or containers declare")
+		b.Differs(cl.field, "the pods fetch the keys")
+		widens(b.Subject, cl.field, "an invalid token is rejected only on the ports that Services or containers declare")
 	case b.tokens != nil:
 		b.Close(cl.field, "the ports of the pods are unknown; add their Services or workloads to the input")
 	case len(b.ports) == 0 && len(b.labels) > 0 && b.namespace == b.Key.Namespace:

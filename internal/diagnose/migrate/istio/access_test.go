@@ -2,32 +2,28 @@ package istio_test
 
 import (
 	"fmt"
-	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-
-	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/envoy/auth"
-	"aether.io/aether/internal/model/mesh"
-	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/podpolicy"
-	"aether.io/aether/test/framework/must"
 )
 
 // These pods are in testdata/cluster.yaml.
 var (
 	cart  = workload{"shop", labelSet{"app": "cart", "tier": "back"}}
-	stock = workload{"shop", labelSet{"app": "stock", "tier": "back"}}
+	stock = workload{"shop", labelSet{"app": "stock", "tier": "back", "team": "data"}}
 )
+
+// laterPods are not in the input, and combine its labels in new ways.
+var laterPods = []workload{
+	{"shop", labelSet{"later": "true", "app": "cart", "tier": "back", "team": "data"}},
+	{"shop", labelSet{"later": "true", "app": "stock"}},
+}
 
 const tcpPort, undeclaredPort = 5432, 7070
 
 func (g generator) podSelector() workload {
-	return workload{"shop", pick(g, nil, labelSet{"app": "cart"}, cart.labels, labelSet{"app": "stock"}, labelSet{"tier": "back"})}
+	return workload{"shop", pick(g, nil, labelSet{"app": "cart"}, cart.labels, labelSet{"app": "stock"}, labelSet{"tier": "back"}, labelSet{"team": "data"})}
 }
 
 // exactMesh returns policies of the kind that often converts without a difference.
@@ -58,153 +54,144 @@ func (g generator) sidecarMesh() (in installation) {
 		in.authorizations = append(in.authorizations, a)
 	}
 	for range g.IntN(4) {
-		p := peerAuthentication{workload: pick(g, g.podSelector(), g.podSelector(), workload{namespace: rootNamespace}), mode: pick(g, "", "STRICT", "PERMISSIVE")}
+		p := peerAuthentication{workload: pick(g, g.podSelector(), g.podSelector(), workload{namespace: rootNamespace}), mode: pick(g, "", "STRICT", "PERMISSIVE", "DISABLE")}
 		if len(p.labels) > 0 {
-			p.ports = pick(g, nil, map[int]labelSet{pick(g, 8080, tcpPort): {"mode": pick(g, "STRICT", "PERMISSIVE")}})
+			p.ports = pick(g, nil, map[int]labelSet{pick(g, 8080, tcpPort): {"mode": pick(g, "STRICT", "PERMISSIVE", "DISABLE")}})
 		}
 		in.peers = append(in.peers, p)
 	}
 	for range pick(g, 0, 0, 1, 2) {
-		in.issuers = append(in.issuers, requestAuthentication{g.podSelector(), pick(g, firstIssuer, secondIssuer)})
+		in.issuers = append(in.issuers, requestAuthentication{g.podSelector(), pick(g, firstIssuer, secondIssuer), g.IntN(4) == 0})
 	}
+	if g.IntN(4) == 0 {
+		hosts := pick(g, "./*", "shop/*", "*/cart.shop.svc.cluster.local", "*/*.shop.svc.cluster.local", "~/*")
+		in.sidecar = &sidecar{pick(g, "web", rootNamespace), hosts, pick(g, true, false)}
+	}
+	in.disabledForCart = g.IntN(10) == 0
+	in.jobOptsOut = g.IntN(10) == 0
 	return in
 }
 
 // ambientMesh returns policies for a waypoint, and for the pods behind it.
 func (g generator) ambientMesh() (in installation) {
+	in.ambient = true
+	atPod := pick(g, 0, 1, 1)
 	for i := range 1 + g.IntN(3) {
-		a := authorization{workload: cart, action: pick(g, "ALLOW", "ALLOW", "DENY"), rules: []rule{g.rule("principals", "namespaces")}, waypoint: i != 1}
+		a := authorization{workload: workload{"shop", labelSet{"app": "cart"}}, action: pick(g, "ALLOW", "ALLOW", "DENY"), rules: []rule{g.rule("principals", "namespaces")}, waypoint: i != atPod}
 		if !a.waypoint {
-			a.rules = pick(g, a.rules, []rule{{}}, []rule{{To: []map[string]fields{{"operation": {"ports": {"8080"}}}}}})
+			a.rules = pick(g, a.rules, []rule{{}}, from("namespaces", pick(g, "web", "shop")), to("ports", "8080"))
 		}
 		in.authorizations = append(in.authorizations, a)
 	}
 	return in
 }
 
-func (g generator) podCall(ambient bool) call {
-	c := g.request()
-	c.to, c.port = pick(g, cart, stock), pick(g, 8080, 8080, 8080, tcpPort, 9090, undeclaredPort)
+func (g generator) podCall(pod workload, ambient bool) call {
+	c := g.unusualRequest()
+	c.to, c.port = pod, pick(g, 8080, 8080, 8080, tcpPort, 9090, undeclaredPort)
 	c.namespace, c.account = pick(g, "web", "web", "shop", "ops", "west"), pick(g, "front", "cart", "job")
 	switch {
 	case ambient:
-		c.to, c.port, c.servicePort = cart, 8080, 80
+		c.port, c.servicePort = 8080, pick(g, 80, 80, 0)
 	case g.IntN(5) == 0:
 		c.namespace, c.account = "", ""
 	}
-	switch c.port {
-	case tcpPort:
-		c.method, c.path, c.claims = "", "", nil
-	case undeclaredPort: // The report says that tokens are not verified there.
-		c.claims = nil
+	if c.port == tcpPort {
+		c.method, c.path, c.claims, c.place = "", "", nil, nowhere
 	}
 	return c
 }
 
-func (c call) Values(name string) []string {
-	if name == "authorization" && c.claims != nil {
-		return []string{"Bearer token"}
+// comparePods fails if Aether allows a call that Istio denies without a finding, or if the verdict identical is false.
+func (g generator) comparePods(t *testing.T, in installation, seen tally) {
+	t.Helper()
+	input := in.manifests()
+	out := convert(t, input)
+	if strings.Contains(out.text, "(AET0020)") {
+		seen["installations that the analysis closes"]++
 	}
-	return strings.Fields(labelSet{"host": c.host, "x-role": c.header}[name])
-}
-
-func (c call) hasClaim(name string, values []string) bool {
-	return slices.ContainsFunc(c.claims[name], func(value string) bool { return slices.Contains(values, value) })
-}
-
-// passed takes the place of the agent's auth service, and returns the rules whose checks a call passes.
-func (c call) passed(rules *mesh.Rules) (names []string) {
-	valid := map[string]bool{}
-	for _, r := range rules.Checked() {
-		if r.Check.Kind == mesh.SettingsCheck {
-			token := must.OrPanic(auth.Decode[auth.PodSettings]([]byte(r.Check.Spec))).Token
-			valid[r.Policy()] = token != nil && slices.ContainsFunc(token.Providers, func(p auth.Provider) bool { return c.hasClaim("iss", []string{p.Issuer}) })
-		}
-	}
-	for _, r := range rules.Checked() {
-		passes := c.approved
-		if r.Check.Kind == mesh.TokenCheck {
-			has := func(claims *auth.Claims) bool {
-				return valid[r.Policy()] && !slices.ContainsFunc(claims.Required, func(claim auth.RequiredClaim) bool { return !c.hasClaim(claim.Path[0], claim.Values) })
+	// The comparison must notice a converter that loses an object.
+	damaged := out.objects[min(1, len(out.objects)):]
+	for _, pod := range append([]workload{cart, stock}, laterPods...) {
+		allows, damagedAllows := enforce(out.objects, pod), enforce(damaged, pod)
+		for range 50 {
+			c := g.podCall(pod, in.ambient)
+			before, after := in.allows(c), allows(c)
+			var findings []string
+			if after && !before {
+				findings = out.explain(in, c)
 			}
-			test := must.OrPanic(auth.Decode[auth.TokenCondition]([]byte(r.Check.Spec)))
-			holds := (test.With == nil || has(test.With)) && (test.Without == nil || !has(test.Without))
-			passes = holds == slices.ContainsFunc(rules.Allow, func(a mesh.Rule) bool { return a.Name == r.Name })
-		}
-		if passes {
-			names = append(names, r.Name)
-		}
-	}
-	return names
-}
-
-// enforce returns Aether's decision for the calls to a pod.
-func enforce(objects []object.Object, pod workload) func(call) bool {
-	const trustDomain = "aether.test"
-	var policies []podpolicy.Policy
-	strict := false
-	for _, o := range objects {
-		switch o := o.(type) {
-		case *corev1.Namespace:
-			strict = strict || o.Name == pod.namespace && mesh.IsStrict(o.Labels)
-		case *configv1.AccessPolicy:
-			if p := podpolicy.Compile(o, "", trustDomain); o.Namespace == pod.namespace && p.Selects(pod.labels) {
-				policies = append(policies, p)
+			if after && !before && findings == nil || out.verdict == analyze.Identical && before != after {
+				t.Fatalf("Istio allows %+v: %t, and Aether: %t\n%s\n%s", c, before, after, input, out.text)
+			}
+			seen.add(findings)
+			seen[fmt.Sprint(out.verdict, " ", before, after)]++
+			if !before && !after && damagedAllows(c) {
+				seen["damage"]++
 			}
 		}
 	}
-	slices.SortFunc(policies, func(a, b podpolicy.Policy) int { return strings.Compare(a.Name, b.Name) })
-	sum := podpolicy.SumAccess(policies, "", trustDomain)
-	return func(c call) bool {
-		if c.account == "" {
-			return sum.Rules == nil && !strict || sum.Plaintext.Allows(netip.MustParseAddr(c.address), uint16(c.port))
-		}
-		allowed, _ := sum.Rules.Decide(mesh.Call{
-			Identity: mesh.AccountIdentity(trustDomain, c.namespace, c.account), Port: uint32(c.port),
-			Method: c.method, Path: c.path, Headers: c, Passed: c.passed(sum.Rules),
-		})
-		return allowed
-	}
 }
-
-const ambientNamespace = `---
-apiVersion: v1
-kind: Namespace
-metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient, istio.io/use-waypoint: waypoint}}
-`
 
 func TestWorkloadsAllowNothingThatIstioDenies(t *testing.T) {
 	seen := tally{}
 	for seed := range 24 * *scale {
-		g, ambient := newGenerator(seed), seed%4 == 3
+		g := newGenerator(seed)
 		in := []func() installation{g.sidecarMesh, g.exactMesh, g.sidecarMesh, g.ambientMesh}[seed%4]()
-		input := in.manifests()
-		if ambient {
-			input += ambientNamespace
-		}
-		out := convert(t, input)
-		if strings.Contains(out.text, "(AET0020)") {
-			seen["installations that the analysis closes"]++
-		}
-		// The comparison must notice a converter that loses an object.
-		damaged := out.objects[min(1, len(out.objects)):]
-		for _, pod := range []workload{cart, stock} {
-			allows, damagedAllows := enforce(out.objects, pod), enforce(damaged, pod)
-			for range 100 {
-				c := g.podCall(ambient)
-				if !c.to.selects(pod) {
-					continue
-				}
-				before, after := in.allows(c), allows(c)
-				if after && !before || out.verdict == analyze.Identical && before != after {
-					t.Fatalf("seed %d: Istio allows %+v: %t, and Aether: %t\n%s\n%s", seed, c, before, after, input, out.text)
-				}
-				seen[fmt.Sprint(out.verdict, " ", before, after)]++
-				if !before && damagedAllows(c) {
-					seen["damage"]++
-				}
-			}
-		}
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { g.comparePods(t, in, seen) })
 	}
 	seen.require(t, 20, "damage", "identical true true", "identical false false", "different true true", "different false false", "unsupported true true", "unsupported false false")
+}
+
+func from(name string, values ...string) []rule {
+	return []rule{{From: []map[string]fields{{"source": {name: values}}}}}
+}
+
+func to(name string, values ...string) []rule {
+	return []rule{{To: []map[string]fields{{"operation": {name: values}}}}}
+}
+
+func when(key string, values ...string) []rule {
+	return []rule{{When: []condition{{Key: key, Values: values}}}}
+}
+
+// TestRareCallsToPodsAreDeniedOrReported has one installation for each case that few generated ones have.
+func TestRareCallsToPodsAreDeniedOrReported(t *testing.T) {
+	shop, carts := workload{namespace: "shop"}, workload{"shop", labelSet{"app": "cart"}}
+	strict, issuers := []peerAuthentication{{workload: shop, mode: "STRICT"}}, []requestAuthentication{{shop, firstIssuer, false}}
+	one := func(action string, rules []rule) []authorization {
+		return []authorization{{shop, action, rules, false}}
+	}
+	for name, c := range map[string]struct {
+		in       installation
+		findings []string
+	}{
+		"allowed hosts":                {in: installation{authorizations: one("ALLOW", to("hosts", "a.example.com", "b.*"))}},
+		"excepted hosts":               {in: installation{authorizations: one("DENY", to("notHosts", "a.example.com", "b.*"))}},
+		"DISABLE":                      {in: installation{authorizations: one("ALLOW", from("namespaces", "web")), peers: []peerAuthentication{{workload: carts, mode: "DISABLE"}}}},
+		"an allowed waypoint":          {in: installation{authorizations: one("ALLOW", from("namespaces", "shop")), ambient: true}},
+		"a blocked Service":            {in: installation{sidecar: &sidecar{rootNamespace, "*/cart.shop.svc.cluster.local", true}}},
+		"a blocked namespace":          {in: installation{sidecar: &sidecar{"web", "./*", true}}},
+		"a denied word":                {installation{authorizations: one("DENY", when("request.auth.claims[permission]", "write")), issuers: issuers}, nil},
+		"a later pod with both labels": {in: installation{authorizations: []authorization{{carts, "DENY", to("paths", "/a"), false}, {workload{"shop", labelSet{"team": "data"}}, "ALLOW", nil, false}}}},
+
+		"an exact header":             {installation{authorizations: one("ALLOW", when("request.headers[x-role]", "admin"))}, []string{"repeated header"}},
+		"a forbidden header":          {installation{authorizations: one("DENY", when("request.headers[x-role]", "*"))}, []string{"empty header"}},
+		"any principal":               {installation{authorizations: one("ALLOW", from("requestPrincipals", "*")), issuers: issuers}, []string{"without the claim sub"}},
+		"a boolean":                   {installation{authorizations: one("ALLOW", when("request.auth.claims[verified]", "true")), issuers: issuers}, []string{"as a boolean"}},
+		"an allowed word":             {installation{authorizations: one("ALLOW", when("request.auth.claims[scp]", "write")), issuers: issuers}, []string{"one of its words"}},
+		"optional tokens":             {installation{issuers: []requestAuthentication{{shop, secondIssuer, false}, {shop, secondIssuer, true}}}, []string{"query parameter", "another cookie", "only on the ports"}},
+		"callers without an identity": {installation{peers: strict, disabledForCart: true, jobOptsOut: true, sidecar: &sidecar{"web", "./*", false}}, []string{"despite DISABLE", "opt out", "unlisted Services"}},
+		"a required waypoint":         {installation{authorizations: append(one("ALLOW", from("principals", "cluster.local/ns/shop/sa/waypoint")), authorization{carts, "ALLOW", from("namespaces", "web"), true}), ambient: true}, []string{"to a pod IP"}},
+		"a denied waypoint":           {installation{authorizations: one("ALLOW", from("namespaces", "web")), ambient: true}, []string{"deny their waypoint"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			seen := tally{}
+			newGenerator(0).comparePods(t, c.in, seen)
+			seen.require(t, 1, c.findings...)
+			if wider := seen["different false true"] + seen["unsupported false true"]; c.findings == nil && wider > 0 {
+				t.Errorf("Aether allows %d calls that Istio denies", wider)
+			}
+		})
+	}
 }

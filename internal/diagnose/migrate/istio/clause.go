@@ -21,6 +21,7 @@ const (
 	methodAttribute    attribute = "methods"
 	pathAttribute      attribute = "paths"
 	headerAttribute    attribute = "request.headers"
+	queryAttribute     attribute = "query" // Only a RequestAuthentication reads the query.
 	subjectAttribute   attribute = "request.auth.principal"
 	claimAttribute     attribute = "request.auth.claims"
 )

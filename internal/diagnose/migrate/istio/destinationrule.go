@@ -121,6 +121,9 @@ func (c *converter) convertDestinations() {
 			s.Unsupported("spec.host", "an older DestinationRule has the same host; merge the two")
 		}
 		r.checkTLS(isService)
+		if r.broken {
+			c.guardHost(s, r.Host)
+		}
 		c.destinations = append(c.destinations, r)
 	}
 	for _, name := range key.Sorted(services, key.Name.Compare) {
@@ -133,7 +136,7 @@ func (c *converter) convertDestinations() {
 func (r *destinationRule) checkTLS(isService bool) {
 	switch t := r.Policy.TLS; {
 	case t.Mode == "DISABLE":
-		r.Differs(tlsField, "calls between pods in the mesh always use mutual TLS")
+		widens(r.Subject, tlsField, "calls in the mesh get an identity despite DISABLE, %s", gainsIdentity)
 	case t.Mode == "ISTIO_MUTUAL":
 		r.Differs(tlsField, "the mesh selects mutual TLS itself, and sends plaintext to a pod outside the mesh")
 	case !t.originates():

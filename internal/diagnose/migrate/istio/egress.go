@@ -1,7 +1,9 @@
 package istio
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"net/netip"
 	"slices"
 	"strings"
@@ -46,6 +48,7 @@ type sidecarSpec struct {
 	Outbound *struct {
 		Mode string `json:"mode"`
 	} `json:"outboundTrafficPolicy"`
+	Ingress json.RawMessage `json:"ingress" unsupported:"the mesh neither redirects a pod's ports nor terminates other TLS than its own"`
 }
 
 type sidecar struct {
@@ -63,8 +66,11 @@ func (c *converter) readServiceEntries() (list []serviceEntry) {
 		for _, endpoint := range e.Endpoints {
 			redirects = redirects || !slices.Contains(slices.Concat(e.Hosts, e.Addresses), endpoint.Address)
 		}
+		guards := where(c.egressGuards, func(g egressGuard) bool { return g.applies(e) })
 		switch {
 		case !valid:
+		case len(guards) > 0:
+			s.Unsupported("spec.hosts", "no EgressPolicy lists these hosts, because calls to them would bypass %s", guards[0].key)
 		case e.Location == "MESH_INTERNAL":
 			s.Unsupported("spec.location", "only pods can join the mesh")
 		case redirects:
@@ -79,8 +85,11 @@ func (c *converter) readServiceEntries() (list []serviceEntry) {
 func (c *converter) readSidecars() (list []sidecar) {
 	for _, s := range c.Subjects("Sidecar") {
 		var spec sidecarSpec
-		s.Decode(&spec)
+		valid := s.Decode(&spec)
 		own := sidecar{Subject: s, scope: c.scope(s.Key.Namespace, spec.WorkloadSelector.Labels), registryOnly: c.Istio.RegistryOnly}
+		if bytes.Contains(spec.Ingress, []byte(`"tls"`)) {
+			s.Fallback(migrate.DenyCalls(own.namespace, own.selector()))
+		}
 		if spec.Outbound != nil { // An empty mode means REGISTRY_ONLY.
 			own.registryOnly = spec.Outbound.Mode != "ALLOW_ANY"
 		}
@@ -88,12 +97,12 @@ func (c *converter) readSidecars() (list []sidecar) {
 			own.hosts = append(own.hosts, listener.Hosts...)
 		}
 		switch {
+		case !valid && len(spec.Egress) > 0 && own.registryOnly: // A field such as port may limit the hosts.
+			own.hosts = nil
 		case len(own.hosts) == 0 || slices.Contains(own.hosts, "*/*"):
 			own.hosts = []string{"*/*"}
-		case own.registryOnly:
-			s.Unsupported("spec.egress", "an EgressPolicy does not restrict calls within the cluster; give the unlisted Services AccessPolicies")
-		default:
-			s.Differs("spec.egress", "calls to unlisted Services also get mutual TLS, so strict pods accept them")
+		case !own.registryOnly:
+			widens(s, "spec.egress", "calls to unlisted Services get an identity, %s", gainsIdentity)
 		}
 		list = append(list, own)
 	}
@@ -120,6 +129,11 @@ func (c *converter) defaultSidecar(sidecars []sidecar, namespace string) sidecar
 
 func (c *converter) convertEgress() {
 	entries, sidecars := c.readServiceEntries(), c.readSidecars()
+	for _, s := range where(sidecars, func(s sidecar) bool { return s.registryOnly && !slices.Contains(s.hosts, "*/*") }) {
+		c.denyUnlistedServices(s, sidecars)
+	}
+	c.denyUnexportedServices(sidecars)
+	filtered := c.denyFilteredCallers()
 	for _, namespace := range c.namespaces {
 		rest := c.defaultSidecar(sidecars, namespace)
 		if rest.registryOnly && rest.namespace == c.Istio.RootNamespace {
@@ -129,7 +143,12 @@ func (c *converter) convertEgress() {
 		var earlier []scope
 		for _, s := range append(where(sidecars, func(s sidecar) bool { return s.namespace == namespace && len(s.labels) > 0 }), rest) {
 			shadowed := slices.ContainsFunc(earlier, func(o scope) bool { return selects(o.labels, s.labels) })
-			if !shadowed && (s.registryOnly || rest.registryOnly) {
+			switch {
+			case shadowed, !s.registryOnly && !rest.registryOnly:
+			case slices.ContainsFunc(filtered, func(o scope) bool { return o.namespace == namespace && o.overlaps(s.scope) }):
+				c.restrictEgress(sidecar{Subject: s.Subject, scope: s.scope, registryOnly: true}, nil, nil)
+				s.Unsupported("", "allows no outside destination in %s, because an EnvoyFilter may check those calls", namespace)
+			default:
 				c.restrictEgress(s, where(earlier, s.overlaps), entries)
 			}
 			earlier = append(earlier, s.scope)
@@ -142,6 +161,7 @@ func (c *converter) restrictEgress(s sidecar, others []scope, entries []serviceE
 	const maxRules = 32
 	name := key.Name{Namespace: s.namespace, Name: s.Key.Name}
 	rules := []configv1.EgressRule{{CIDRs: allAddresses()}}
+	s.Fallback(migrate.DenyEgress(s.namespace, s.selector()))
 	var sources []serviceEntry
 	if s.registryOnly {
 		rules, sources = c.egressRules(s, entries)

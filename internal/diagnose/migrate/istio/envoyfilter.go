@@ -11,6 +11,8 @@ import (
 	"aether.io/aether/internal/routing/foreign"
 )
 
+const outboundContext = "SIDECAR_OUTBOUND"
+
 type envoyFilterSpec struct {
 	WorkloadSelector workloadSelector `json:"workloadSelector"`
 	TargetRefs       []targetRef      `json:"targetRefs"`
@@ -58,16 +60,19 @@ func (c *converter) readFilters() {
 			var match patchMatch
 			_ = json.Unmarshal(patch.Match, &match) // Without a valid match, the patch counts for all proxies.
 			field := indexed("spec.configPatches", i)
-			if foreign.MayCheckAccess(patch.Patch.Value) && match.Context != "SIDECAR_OUTBOUND" {
+			if foreign.MayCheckAccess(patch.Patch.Value) {
 				s.Close(field, "Aether runs no custom Envoy configuration, and this patch may check access")
 				contexts = append(contexts, match.Context)
 			} else {
 				patch.convert(s, field, match, c.selectedGateways(s.Key.Namespace, spec.WorkloadSelector.Labels))
 			}
 		}
+		if slices.Contains(contexts, outboundContext) {
+			c.outboundFilters = append(c.outboundFilters, outboundFilter{s, spec.WorkloadSelector.Labels})
+		}
 		p := &policy{Subject: s}
 		p.denyAll()
-		switch contexts := distinct(contexts); {
+		switch contexts := where(distinct(contexts), func(name string) bool { return name != outboundContext }); {
 		case slices.Equal(contexts, []string{"GATEWAY"}) && len(spec.TargetRefs) == 0:
 			c.attachToGateways(p, spec.WorkloadSelector.Labels)
 		case len(contexts) > 0:

@@ -52,6 +52,7 @@ func (g *gateway) identity() identity {
 
 func (g *gateway) attach(p *policy) {
 	g.policies = append(g.policies, p)
+	p.noteGatewayHeaders()
 	p.Fallback(migrate.DenyRequests(g.Namespace, target(object.Gateway, g.Name, "")))
 }
 

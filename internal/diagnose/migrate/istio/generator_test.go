@@ -18,20 +18,24 @@ const firstIssuer, secondIssuer = "https://one.example", "https://two.example"
 
 // vocabulary holds the values of the generated policies.
 var vocabulary = fields{
-	"principals":                  {"cluster.local/ns/web/sa/front", "cluster.local/ns/shop/sa/cart", "cluster.local/ns/shop/sa/waypoint", "cluster.local/ns/web/*", "*", "*/sa/front"},
-	"namespaces":                  {"web", "shop", "ops", "*", "we*"},
-	"serviceAccounts":             {"web/front", "ops/job"},
-	"requestPrincipals":           {"*", firstIssuer + "/*", firstIssuer + "/ann", secondIssuer + "/bob", "*/ann"},
-	"remoteIpBlocks":              {"192.0.2.0/24", "192.0.2.7", "198.51.100.0/24"},
-	"ports":                       {"8080", "8080", "80", "5432", "9090"},
-	"methods":                     {"GET", "POST", "GET", "POST", "P*", "*"},
-	"hosts":                       {"a.example.com", "*.example.com", "b.*"},
-	"paths":                       {"/a", "/a/*", "/a*", "/a/b", "/b/*", "/{*}/b", "*", "*/b"},
-	"request.headers[x-role]":     {"admin", "ad*", "*", "a,b"},
-	"request.auth.claims[groups]": {"dev", "ops", "d*"},
-	"request.auth.claims[iss]":    {firstIssuer, secondIssuer},
-	"source.namespace":            {"web", "ops"},
-	"destination.port":            {"8080", "5432"},
+	"principals":                      {"cluster.local/ns/web/sa/front", "cluster.local/ns/shop/sa/cart", "cluster.local/ns/shop/sa/waypoint", "cluster.local/ns/web/*", "*", "*/sa/front"},
+	"namespaces":                      {"web", "shop", "ops", "*", "we*"},
+	"serviceAccounts":                 {"web/front", "ops/job"},
+	"requestPrincipals":               {"*", firstIssuer + "/*", firstIssuer + "/ann", secondIssuer + "/bob", "*/ann"},
+	"remoteIpBlocks":                  {"192.0.2.0/24", "192.0.2.7", "198.51.100.0/24"},
+	"ports":                           {"8080", "8080", "80", "5432", "9090"},
+	"methods":                         {"GET", "POST", "GET", "POST", "P*", "*"},
+	"hosts":                           {"a.example.com", "*.example.com", "b.*", "a.example.com:*", "b.example.com:8080"},
+	"paths":                           {"/a", "/a/*", "/a*", "/a/b", "/b/*", "/{*}/b", "*", "*/b"},
+	"request.headers[x-role]":         {"admin", "ad*", "*", "a,b"},
+	"request.auth.claims[groups]":     {"dev", "ops", "d*"},
+	"request.auth.claims[iss]":        {firstIssuer, secondIssuer},
+	"request.auth.claims[verified]":   {"true"},
+	"request.auth.claims[scope]":      {"write", "read write"},
+	"request.auth.claims[scp]":        {"write", "read write"},
+	"request.auth.claims[permission]": {"write", "read write"},
+	"source.namespace":                {"web", "ops"},
+	"destination.port":                {"8080", "5432"},
 }
 
 type generator struct{ *rand.Rand }
@@ -60,20 +64,42 @@ func (g generator) entries(wrapper string, names ...string) (list []map[string]f
 func (g generator) rule(sources ...string) rule {
 	r := rule{From: g.entries("source", sources...), To: g.entries("operation", "ports", "methods", "paths", "paths", "hosts")}
 	for range pick(g, 0, 0, 0, 1, 2) {
-		name := pick(g, "request.headers[x-role]", "request.headers[x-role]", "request.auth.claims[groups]", "request.auth.claims[iss]", "source.namespace", "destination.port")
+		claim := "request.auth.claims[" + pick(g, "groups", "groups", "iss", "verified", "scope", "scp", "permission") + "]"
+		name := pick(g, "request.headers[x-role]", "request.headers[x-role]", claim, claim, "source.namespace", "destination.port")
 		r.When = append(r.When, pick(g, condition{Key: name, Values: g.values(name)}, condition{Key: name, NotValues: g.values(name)}))
 	}
 	return r
 }
 
 func (g generator) request() call {
-	token := fields{"iss": {pick(g, firstIssuer, firstIssuer, secondIssuer, "forged")}, "sub": {pick(g, "ann", "bob")}, "groups": {pick(g, "dev", "ops"), "all"}}
 	return call{
 		method: pick(g, "GET", "POST", "PUT"), host: pick(g, "a.example.com", "b.example.com", "c.example.org"),
-		path:   pick(g, "/", "/a", "/a/", "/ab", "/a/b", "/a/b/c", "/a/c", "/A", "/b", "/b/b", "/c"),
-		header: pick(g, "", "admin", "adam", "ADMIN"), address: pick(g, "192.0.2.7", "192.0.2.8", "203.0.113.1"),
-		claims: pick(g, nil, token), approved: pick(g, true, false),
+		path:  pick(g, "/", "/a", "/a/", "/ab", "/a/b", "/a/b/c", "/a/c", "/A", "/b", "/b/b", "/c"),
+		roles: strings.Fields(pick(g, "", "admin", "adam", "ADMIN")), address: pick(g, "192.0.2.7", "192.0.2.8", "203.0.113.1"),
+		approved: pick(g, true, false),
 	}
+}
+
+// unusualRequest may have a token, a port in its host, and a repeated or empty header.
+func (g generator) unusualRequest() call {
+	c := g.request()
+	c.hostPort = pick(g, "", "", ":80", ":8080")
+	c.roles = pick(g, c.roles, c.roles, []string{""}, []string{"admin", "admin"}, pick(g, []string{"guest", "admin"}, []string{"a", "b"}))
+	c.place = pick(g, nowhere, nowhere, inHeader, inHeader, inHeader, inQuery, inCookie, inLaterCookie)
+	if c.place == nowhere {
+		return c
+	}
+	words := []string{pick(g, "write", "read write")}
+	c.claims = fields{
+		"iss": {pick(g, firstIssuer, firstIssuer, secondIssuer, "forged")}, "groups": {pick(g, "dev", "ops"), "all"},
+		"verified": {"true"}, "scope": words, "scp": words, "permission": words,
+	}
+	if g.IntN(3) > 0 {
+		c.claims["sub"] = []string{pick(g, "ann", "bob")}
+	}
+	c.boolean = pick(g, true, false)
+	c.token = sign(c.claims, c.boolean)
+	return c
 }
 
 func document(apiVersion, kind, namespace, name, spec string) string {
@@ -104,13 +130,40 @@ func (in installation) manifests() (text string) {
 		add("PeerAuthentication", i, p.workload, "mtls: {mode: "+cmp.Or(p.mode, "UNSET")+"}, portLevelMtls: "+asJSON(p.ports))
 	}
 	for i, r := range in.issuers {
-		add("RequestAuthentication", i, r.workload, "jwtRules: [{issuer: "+asJSON(r.issuer)+"}]")
+		spec := "issuer: " + asJSON(r.issuer) + ", jwks: " + asJSON(publicKeys)
+		if r.cookie {
+			spec += ", fromCookies: [session]"
+		}
+		add("RequestAuthentication", i, r.workload, "jwtRules: [{"+spec+"}]")
+	}
+	return text + in.networkManifests()
+}
+
+func (in installation) networkManifests() (text string) {
+	if s := in.sidecar; s != nil {
+		mode := map[bool]string{true: "REGISTRY_ONLY", false: "ALLOW_ANY"}[s.registryOnly]
+		text += document("networking.istio.io/v1", "Sidecar", s.namespace, "default", fmt.Sprintf("egress: [{hosts: [%q]}], outboundTrafficPolicy: {mode: %s}", s.hosts, mode))
+	}
+	if in.disabledForCart {
+		text += document("networking.istio.io/v1", "DestinationRule", "shop", "cart", "host: cart, trafficPolicy: {tls: {mode: DISABLE}}")
+	}
+	if in.jobOptsOut {
+		text += document("v1", "Pod", "ops", "job, labels: {sidecar.istio.io/inject: 'false'}", "serviceAccountName: job, containers: [{name: main, image: main}]")
+	}
+	if in.ambient {
+		text += "---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient, istio.io/use-waypoint: waypoint}}}\n"
 	}
 	return text
 }
 
 // tally counts the outcomes of a generated test.
 type tally map[string]int
+
+func (seen tally) add(outcomes []string) {
+	for _, outcome := range outcomes {
+		seen[outcome]++
+	}
+}
 
 // require fails a test that has seen too little to prove anything.
 func (seen tally) require(t *testing.T, minimum int, outcomes ...string) {

@@ -12,7 +12,11 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 )
 
-const authorizationHeader = "authorization"
+const (
+	authorizationHeader = "authorization"
+	cookieHeader        = "cookie"
+	tokenParameter      = "access_token"
+)
 
 type authenticationSpec struct {
 	attachment
@@ -40,6 +44,9 @@ type jwtRule struct {
 	Payload    json.RawMessage `json:"outputPayloadToHeader" unsupported:"Aether does not set this header, so callers could forge it; use outputClaimToHeaders"`
 }
 
+// readsQuery reports whether the rule has Istio's default locations, which include the query.
+func (r jwtRule) readsQuery() bool { return len(r.FromHeaders)+len(r.FromCookies) == 0 }
+
 // location is the header or the cookie with a token. The zero value means a bearer token.
 type location struct{ header, cookie string }
 
@@ -66,11 +73,16 @@ func (l location) invalidToken() clause {
 	name, value := l.header, "*"
 	switch {
 	case l.cookie != "":
-		name, value = "cookie", l.cookie+"=*"
+		name, value = cookieHeader, l.cookie+"=*"
 	case l.header == "":
 		name, value = authorizationHeader, "Bearer *"
 	}
-	return clause{field: "spec.jwtRules", location: &l}.with(headerAttribute, name, []string{value}, nil).with(subjectAttribute, "", nil, []string{"*"})
+	return l.lacksToken(headerAttribute, name, value)
+}
+
+// lacksToken returns a clause for the requests that have a value, but no valid token in the location.
+func (l location) lacksToken(a attribute, name, value string) clause {
+	return clause{field: "spec.jwtRules", location: &l}.with(a, name, []string{value}, nil).with(subjectAttribute, "", nil, []string{"*"})
 }
 
 func (c *converter) readTokenPolicies() {
@@ -90,7 +102,10 @@ func (c *converter) readTokenPolicies() {
 		for _, v := range verifiersOf([]*policy{p}) {
 			p.clauses = append(p.clauses, v.invalidToken())
 		}
-		s.Differs("", "a token needs no sub claim; a token in the query, or an invalid one after another cookie, counts as no token and is not rejected")
+		if slices.ContainsFunc(spec.Rules, jwtRule.readsQuery) {
+			p.clauses = append(p.clauses, location{}.lacksToken(queryAttribute, tokenParameter, "*"))
+			s.Differs("spec.jwtRules", "a token in the query authenticates nobody, and on a Gateway such a request needs a bearer token too")
+		}
 		if !valid {
 			p.denyAll()
 		}

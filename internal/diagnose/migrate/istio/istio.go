@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/diagnose/migrate"
-	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -32,6 +31,9 @@ type converter struct {
 	identities   []identity
 	peers        []*peerPolicy
 	destinations []*destinationRule
+
+	outboundFilters []outboundFilter
+	egressGuards    []egressGuard
 }
 
 // Convert converts all objects of Istio.
@@ -58,9 +60,9 @@ func Convert(in *migrate.Conversion) {
 
 	c.convertAccess()
 	c.convertPeerPolicies()
-	c.convertEgress()
 	c.convertDestinations()
 	c.convertRoutes()
+	c.convertEgress()
 	c.convertTelemetry()
 	c.noteDefaults()
 	c.noteControllers()
@@ -81,12 +83,9 @@ func (c *converter) noteDefaults() {
 	if len(c.bindings) > 0 {
 		c.Note(migrate.Warning, "the mesh does not normalize paths, so a rule for paths can deny a request with dot segments, repeated slashes or percent-encoding that Istio allows")
 	}
-	for _, namespace := range c.namespaces {
-		for _, pod := range c.pods[namespace] {
-			if pod.Labels["sidecar.istio.io/inject"] == "false" || pod.Labels[dataplaneLabel] == "none" {
-				c.Note(migrate.Warning, "pods that opt out of Istio join Aether's mesh and get its policies, unless you label them %s=false", mesh.ManagedLabel)
-			}
-		}
+	if len(c.bindings)+len(c.peers) > 0 {
+		c.Note(migrate.Warning, "allows more than Istio: a call to a pod IP has its caller's identity, and a node can send any request to the probe ports of its pods")
+		c.noteCallersOutsideIstio()
 	}
 }
 

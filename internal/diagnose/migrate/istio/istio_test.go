@@ -61,22 +61,56 @@ func TestGolden(t *testing.T) {
 func TestUnconvertedChecksDenyCalls(t *testing.T) {
 	const security, networking = "security.istio.io/v1", "networking.istio.io/v1alpha3"
 	for name, c := range map[string]struct{ apiVersion, kind, spec, note string }{
-		"an unknown field":    {security, "AuthorizationPolicy", "rules: [{from: [{source: {namespace: [web]}}]}]", "spec.rules[0].from[0].source.namespace"},
+		"an unknown field":    {security, "AuthorizationPolicy", "rules: [{from: [{source: {namespace: [shop]}}]}]", "spec.rules[0].from[0].source.namespace"},
 		"a wrong type":        {security, "AuthorizationPolicy", "action: DENY, rules: [{to: [{operation: {ports: [1]}}]}]", "ports[0]"},
 		"an empty list":       {security, "AuthorizationPolicy", "rules: [{from: []}]", "empty list"},
 		"an unknown action":   {security, "AuthorizationPolicy", "action: Deny", "spec.action"},
 		"an unknown key":      {security, "AuthorizationPolicy", "action: DENY, rules: [{when: [{key: connection.sni, values: [a]}]}]", "connection.sni"},
 		"a missing provider":  {security, "AuthorizationPolicy", "action: CUSTOM, provider: {name: sso}, rules: [{}]", "spec.provider"},
 		"a missing Service":   {security, "AuthorizationPolicy", "targetRefs: [{kind: Service, name: pay}], rules: [{}]", "Service pay"},
-		"a foreign principal": {security, "AuthorizationPolicy", "rules: [{from: [{source: {principals: [other/ns/web/sa/front]}}]}]", "trust domain"},
+		"a foreign principal": {security, "AuthorizationPolicy", "rules: [{from: [{source: {principals: [other/ns/shop/sa/front]}}]}]", "trust domain"},
 		"a forgeable header":  {security, "RequestAuthentication", "jwtRules: [{issuer: a, outputPayloadToHeader: x-jwt}]", "outputPayloadToHeader"},
 		"a patched filter":    {networking, "EnvoyFilter", "configPatches: [{patch: {value: {name: envoy.filters.http.ext_authz}}}]", "may check access"},
+		"an outbound filter":  {networking, "EnvoyFilter", "configPatches: [{match: {context: SIDECAR_OUTBOUND}, patch: {value: {name: envoy.filters.http.rbac}}}]", "EgressPolicy/shop/p denies"},
+		"an egress port":      {networking, "Sidecar", "outboundTrafficPolicy: {}, egress: [{port: {number: 1}, hosts: ['*/*']}]", "spec.egress[0].port"},
+		"client certificates": {networking, "Sidecar", "ingress: [{tls: {mode: MUTUAL}}]", "spec.ingress"},
 		"a plugin":            {"extensions.istio.io/v1alpha1", "WasmPlugin", "url: oci://example.com/waf", "may check access"},
 	} {
 		out := convert(t, document(c.apiVersion, c.kind, "shop", "p", c.spec))
-		allowed := enforce(out.objects, cart)(call{namespace: "web", account: "front", port: 8080, method: "GET", path: "/"})
+		allowed := enforce(out.objects, cart)(call{namespace: "shop", account: "front", port: 8080, method: "GET", path: "/"})
 		if allowed || out.verdict != analyze.Unsupported || !strings.Contains(out.text, c.note) {
 			t.Errorf("%s: allowed is %t, or an error with %q is missing:\n%s", name, allowed, c.note, out.text)
+		}
+	}
+}
+
+func TestUnexportedServicesDenyOnlyBlockedCallers(t *testing.T) {
+	out := convert(t, document("networking.istio.io/v1", "Sidecar", rootNamespace, "default", "outboundTrafficPolicy: {mode: REGISTRY_ONLY}")+
+		document("v1", "Service", "shop", "admin, annotations: {networking.istio.io/exportTo: .}", "selector: {app: cart}, ports: [{port: 9090}]"))
+	allows := enforce(out.objects, cart)
+	for _, c := range []call{{namespace: "web", port: 9090}, {namespace: "web", port: 8080}, {namespace: "shop", port: 9090}} {
+		c.account = "front"
+		if want := c.namespace == "shop" || c.port == 8080; allows(c) != want {
+			t.Errorf("%+v: want allowed: %t\n%s", c, want, out.text)
+		}
+	}
+}
+
+func TestOutsideHostsWithUnconvertedChecksAreDenied(t *testing.T) {
+	const networking = "networking.istio.io/v1"
+	base := document(networking, "Sidecar", "shop", "default", "outboundTrafficPolicy: {mode: REGISTRY_ONLY}") +
+		document(networking, "ServiceEntry", "shop", "pay", "hosts: [pay.example.com], ports: [{number: 80, protocol: HTTP}]")
+	for name, check := range map[string]string{
+		"no check":            "",
+		"an egress gateway":   document(networking, "VirtualService", "shop", "p", "hosts: [pay.example.com], http: [{route: [{destination: {host: egress}}]}]"),
+		"TLS origination":     document(networking, "DestinationRule", "shop", "p", "host: '*.example.com', trafficPolicy: {tls: {mode: SIMPLE}}"),
+		"a waypoint's policy": document("security.istio.io/v1", "AuthorizationPolicy", "shop", "p", "targetRefs: [{kind: ServiceEntry, name: pay}]"),
+		"an outbound filter":  document(networking, "EnvoyFilter", "shop", "p", "configPatches: [{match: {context: SIDECAR_OUTBOUND}, patch: {value: {name: rbac}}}]"),
+	} {
+		out := convert(t, base+check)
+		listed := strings.Contains(out.text, "- pay.example.com")
+		if listed != (check == "") || !strings.Contains(out.text, "kind: EgressPolicy") {
+			t.Errorf("%s: listed is %t, or the EgressPolicy is missing:\n%s", name, listed, out.text)
 		}
 	}
 }

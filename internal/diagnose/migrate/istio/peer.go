@@ -23,10 +23,19 @@ func (m peerMode) isStrict(inherited bool) bool {
 	if m.inherits() {
 		return inherited
 	}
-	return m.Mode != "PERMISSIVE" && m.Mode != "DISABLE"
+	return m.Mode != "PERMISSIVE" && !m.disables()
 }
 
 func (m peerMode) inherits() bool { return m.Mode == "" || m.Mode == "UNSET" }
+
+func (m peerMode) disables() bool { return m.Mode == "DISABLE" }
+
+func (m peerMode) or(inherited peerMode) peerMode {
+	if m.inherits() {
+		return inherited
+	}
+	return m
+}
 
 type peerSpec struct {
 	Selector selector           `json:"selector"`
@@ -41,6 +50,10 @@ type peerPolicy struct {
 	peerSpec
 }
 
+func (p *peerPolicy) modes() []peerMode { return append(slices.Collect(maps.Values(p.Ports)), p.MTLS) }
+
+func (p *peerPolicy) disablesAnyPort() bool { return slices.ContainsFunc(p.modes(), peerMode.disables) }
+
 func (c *converter) readPeerPolicies() {
 	for _, s := range c.Subjects("PeerAuthentication") {
 		p := &peerPolicy{Subject: s}
@@ -48,9 +61,9 @@ func (c *converter) readPeerPolicies() {
 		if !valid {
 			p.MTLS, p.Ports = peerMode{"STRICT"}, nil
 		}
-		for _, m := range append(slices.Collect(maps.Values(p.Ports)), p.MTLS) {
+		for _, m := range p.modes() {
 			switch {
-			case m.Mode == "DISABLE":
+			case m.disables():
 				s.Differs("", "callers in the mesh use mutual TLS despite DISABLE, so rules see their identities")
 			case m.isStrict(false) && m.Mode != "STRICT":
 				s.Unsupported("", "the mode %q is unknown, and counts as STRICT", m.Mode)
@@ -61,16 +74,20 @@ func (c *converter) readPeerPolicies() {
 	}
 }
 
-// strictBy returns the policy that makes a namespace strict, or nil. At each level, Istio uses the oldest policy.
+// strictBy returns the policy that makes a namespace strict, or nil.
 func (c *converter) strictBy(namespace string) *peerPolicy {
+	if p := c.defaultPeer(namespace); p != nil && p.MTLS.isStrict(false) {
+		return p
+	}
+	return nil
+}
+
+// defaultPeer returns the policy that sets the mode of a namespace, or nil. At each level, Istio uses the oldest policy.
+func (c *converter) defaultPeer(namespace string) *peerPolicy {
 	for _, level := range []string{namespace, c.Istio.RootNamespace} {
 		found := where(c.peers, func(p *peerPolicy) bool { return p.namespace == level && len(p.labels) == 0 })
-		switch {
-		case len(found) == 0 || found[0].MTLS.inherits():
-		case found[0].MTLS.isStrict(false):
+		if len(found) > 0 && !found[0].MTLS.inherits() {
 			return found[0]
-		default:
-			return nil
 		}
 	}
 	return nil
@@ -162,7 +179,7 @@ func (c *converter) plaintextPorts(s scope, ports []int32) (open, lost []int32) 
 
 func (c *converter) openPorts(subject *migrate.Subject, s scope, ports []int32) {
 	var cidrs []configv1.CIDR
-	if len(c.overlapping(s)) > 0 { // An entry without CIDRs would also allow all callers in the mesh.
+	if slices.ContainsFunc(c.bindings[s.namespace], func(b *binding) bool { return !labels.Conflicts(b.labels, s.labels) }) { // An entry without CIDRs would also allow all callers in the mesh.
 		cidrs = allAddresses()
 	}
 	for some := range slices.Chunk(ports, maxPorts) {
@@ -171,6 +188,7 @@ func (c *converter) openPorts(subject *migrate.Subject, s scope, ports []int32) 
 			o.Spec.PlaintextPorts = append(o.Spec.PlaintextPorts, configv1.PlaintextPort{Port: port, CIDRs: cidrs})
 		}
 		subject.Add(object.AccessPolicy, key.Name{Namespace: s.namespace, Name: subject.Key.Name + "-plaintext"}, o)
+		c.noteLaterPods(subject, s)
 	}
 }
 

@@ -128,6 +128,9 @@ func (c *converter) readPolicies() {
 		if !valid {
 			p.denyAll()
 		}
+		for _, cl := range p.clauses {
+			p.noteClaims(cl)
+		}
 		c.attach(p, spec.attachment)
 	}
 }

@@ -107,8 +107,12 @@ func (cl clause) hasPort(port int32) bool {
 }
 
 // listedPorts returns the ports to which a clause is limited, or nil.
-func (cl clause) listedPorts() (ports []int32) {
-	for _, cond := range where(cl.only(portAttribute).conditions, func(cond condition) bool { return !cond.negated }) {
+func (cl clause) listedPorts() []int32 {
+	return portsIn(where(cl.only(portAttribute).conditions, func(cond condition) bool { return !cond.negated }))
+}
+
+func portsIn(conditions []condition) (ports []int32) {
+	for _, cond := range conditions {
 		for _, value := range cond.values {
 			ports = append(ports, parsePort(value))
 		}
@@ -172,11 +176,13 @@ func (c *converter) reachablePorts(s scope) (ports []int32) {
 // closeOtherPorts isolates the pods that no ALLOW policy isolates, and allows their declared ports.
 func (c *converter) closeOtherPorts(b *binding) {
 	var isolated []scope
-	for _, other := range where(c.overlapping(b.scope), (*binding).allows) {
+	for _, other := range where(c.bindings[b.namespace], (*binding).allows) {
 		if other.covers(b.scope) {
 			return
 		}
-		isolated = append(isolated, other.scope)
+		if other.overlaps(b.scope) || b.canExcludeLaterPods(other.scope) {
+			isolated = append(isolated, other.scope)
+		}
 	}
 	if len(isolated) > 0 || len(b.ports) == 0 {
 		b.add("-isolate", configv1.AccessPolicySpec{PodSelector: b.selector()})

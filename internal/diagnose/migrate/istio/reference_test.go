@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// This file decides calls as Istio's reference for AuthorizationPolicy, PeerAuthentication and RequestAuthentication
-// describes. It shares no code with the converter.
+// This file decides calls as Istio's reference for AuthorizationPolicy, PeerAuthentication, RequestAuthentication,
+// Sidecar and normalization describes. It shares no code with the converter.
 
 const rootNamespace = "istio-system"
 
@@ -58,23 +58,64 @@ type peerAuthentication struct {
 type requestAuthentication struct {
 	workload
 	issuer string
+	cookie bool // The token is in a cookie instead of the default locations.
 }
 
+// place is the part of a request that has its token.
+type place int
+
+const (
+	nowhere place = iota
+	inHeader
+	inQuery
+	inCookie
+	inLaterCookie
+)
+
+func (r requestAuthentication) reads(c call) bool {
+	return r.selects(c.to) && c.claims != nil && r.cookie == (c.place == inCookie || c.place == inLaterCookie)
+}
+
+// sidecar is a Sidecar without a selector, and with one entry of hosts.
+type sidecar struct {
+	namespace, hosts string
+	registryOnly     bool
+}
+
+// hides reports whether the caller's proxy does not know the called Service.
+func (s *sidecar) hides(c call) bool {
+	if s == nil || c.account == "" || !c.usesService() || s.namespace != c.namespace && s.namespace != rootNamespace {
+		return false
+	}
+	namespace, host, _ := strings.Cut(strings.Replace(s.hosts, "./", c.namespace+"/", 1), "/")
+	return !fits(namespace, c.to.namespace) || !fits(host, c.to.labels["app"]+".shop.svc.cluster.local")
+}
+
+func (c call) usesService() bool { return c.port == 8080 || c.port == tcpPort }
+
 type installation struct {
-	authorizations []authorization
-	peers          []peerAuthentication
-	issuers        []requestAuthentication
+	authorizations  []authorization
+	peers           []peerAuthentication
+	issuers         []requestAuthentication
+	sidecar         *sidecar
+	ambient         bool
+	disabledForCart bool // A DestinationRule turns TLS off for the Service cart.
+	jobOptsOut      bool // The pods of ops/job have no sidecar.
 }
 
 type call struct {
 	to                 workload
 	namespace, account string // They are empty for plaintext.
 	address            string
-	port, servicePort  int    // The second is set for a call through the waypoint.
-	method, host, path string // They are empty for TCP.
-	header             string // It is the value of x-role.
-	claims             fields // They are nil without a token.
-	approved           bool   // The authorization service would approve the call.
+	port, servicePort  int      // The second is set for a call through the waypoint.
+	method, host, path string   // They are empty for TCP.
+	hostPort           string   // It is empty, or starts with a colon.
+	roles              []string // They are the lines of the header x-role.
+	claims             fields   // They are nil without a token.
+	boolean            bool     // The claim verified is no string.
+	token              string
+	place              place
+	approved           bool // The authorization service would approve the call.
 }
 
 // attribute returns the values of a field or key, and whether only HTTP has them.
@@ -94,15 +135,29 @@ func (c call) attribute(name string) (values []string, needsHTTP bool) {
 	case "ports", "destination.port":
 		return []string{strconv.Itoa(c.port)}, false
 	case "requestPrincipals":
-		if c.claims != nil {
+		if c.claims["sub"] != nil {
 			values = []string{c.claims["iss"][0] + "/" + c.claims["sub"][0]}
 		}
 		return values, true
 	}
-	return fields{
-		"methods": {c.method}, "hosts": {c.host}, "paths": {c.path}, "request.headers[x-role]": {c.header},
-		"request.auth.claims[groups]": c.claims["groups"], "request.auth.claims[iss]": c.claims["iss"],
-	}[name], true
+	if claim, isClaim := strings.CutPrefix(name, "request.auth.claims["); isClaim {
+		return c.claim(strings.TrimSuffix(claim, "]")), true
+	}
+	return fields{"methods": {c.method}, "hosts": {c.host + c.hostPort}, "paths": {c.path}, "request.headers[x-role]": {c.role()}}[name], true
+}
+
+// role returns the header x-role, whose lines Istio joins.
+func (c call) role() string { return strings.Join(c.roles, ",") }
+
+// claim returns the values of a claim. Only strings and their lists have any.
+func (c call) claim(name string) []string {
+	switch {
+	case name == "verified" && c.boolean:
+		return nil
+	case name == "scope", name == "permission":
+		return strings.Fields(strings.Join(c.claims[name], " "))
+	}
+	return c.claims[name]
 }
 
 func fits(pattern, value string) bool {
@@ -127,6 +182,9 @@ func (c call) meets(name string, patterns []string, negated, allowing bool) bool
 	values, needsHTTP := c.attribute(name)
 	if len(patterns) == 0 || needsHTTP && c.method == "" {
 		return len(patterns) == 0 || !allowing
+	}
+	if name == "request.headers[x-role]" && len(c.roles) > 0 && slices.Contains(patterns, "*") {
+		return !negated // The reference requires a value, but Istio's matcher also accepts an empty header.
 	}
 	return negated != slices.ContainsFunc(patterns, func(p string) bool {
 		return slices.ContainsFunc(values, func(v string) bool { return fits(p, v) })
@@ -168,7 +226,7 @@ func (in installation) authorizes(c call, waypoint bool) bool {
 	return allowed || !listed
 }
 
-func (in installation) requiresMutualTLS(c call) bool {
+func (in installation) mutualTLS(c call) string {
 	var mesh, namespace, own peerAuthentication
 	for _, p := range slices.Backward(in.peers) {
 		switch {
@@ -181,23 +239,32 @@ func (in installation) requiresMutualTLS(c call) bool {
 			own = p
 		}
 	}
-	return cmp.Or(own.ports[c.port]["mode"], own.mode, namespace.mode, mesh.mode) == "STRICT"
+	return cmp.Or(own.ports[c.port]["mode"], own.mode, namespace.mode, mesh.mode)
+}
+
+func (in installation) trusts(c call) bool {
+	return slices.ContainsFunc(in.issuers, func(r requestAuthentication) bool { return r.reads(c) && r.issuer == c.claims["iss"][0] })
 }
 
 func (in installation) allows(c call) bool {
-	var trusted []string
-	for _, r := range in.issuers {
-		if r.selects(c.to) {
-			trusted = append(trusted, r.issuer)
-		}
+	switch {
+	case in.jobOptsOut && c.namespace == "ops" && c.account == "job":
+		c.namespace, c.account = "", ""
+	case in.sidecar.hides(c) && in.sidecar.registryOnly:
+		return false
+	case in.sidecar.hides(c), in.mutualTLS(c) == "DISABLE", in.disabledForCart && c.to.labels["app"] == "cart" && c.usesService():
+		c.namespace, c.account = "", ""
 	}
 	switch {
-	case c.account == "" && in.requiresMutualTLS(c):
+	case c.account == "" && in.mutualTLS(c) == "STRICT":
 		return false
-	case trusted == nil:
+	case !slices.ContainsFunc(in.issuers, func(r requestAuthentication) bool { return r.reads(c) }):
 		c.claims = nil
-	case c.claims != nil && !slices.Contains(trusted, c.claims["iss"][0]):
+	case !in.trusts(c):
 		return false
+	}
+	if in.ambient && c.servicePort == 0 {
+		c.method = "" // ztunnel reads no requests.
 	}
 	if c.servicePort == 0 {
 		return in.authorizes(c, false)

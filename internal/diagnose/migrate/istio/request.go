@@ -56,7 +56,7 @@ func accessPaths(value string, list []string, wide bool) (paths []string, conver
 
 // accessValues converts the values of a condition. Without any, the condition must count against the caller.
 func (p *policy) accessValues(cl clause, cond condition) (list []string) {
-	wide := p.allows() == cond.negated
+	wide := !p.favors(cond)
 	for _, value := range cond.values {
 		var own []string
 		converted := false
@@ -79,9 +79,11 @@ func (p *policy) accessValues(cl clause, cond condition) (list []string) {
 	case cond.attribute == pathAttribute && wide:
 		p.Differs(cl.field, "a denied path is denied in every spelling, such as in upper case or without its final slash")
 	case cond.attribute == hostAttribute:
-		p.Differs(cl.field, "a host matches with any port")
+		p.Differs(cl.field, "a denied host is denied with any port, and a malformed Host counts against the caller")
+	case cond.name == mesh.HostHeader && !wide:
+		widens(p.Subject, cl.field, "the header host also matches with a port, and in any letter case")
 	case cond.attribute == headerAttribute && p.tokens == nil:
-		p.Differs(cl.field, "the elements of a header are compared one by one, a denied value matches in any letter case, and an empty header counts as absent")
+		p.notePodHeader(cl, cond)
 	}
 	return distinct(list)
 }
@@ -122,13 +124,15 @@ func (p *policy) httpEntries(cl clause) (list []configv1.HTTPAccess, possible bo
 }
 
 func withHeader(list []configv1.HeaderAccess, cond condition, values []configv1.AccessHeaderValue) []configv1.HeaderAccess {
-	i := slices.IndexFunc(list, func(h configv1.HeaderAccess) bool { return h.Name == cond.name && (cond.negated || h.Values == nil) })
+	i := slices.IndexFunc(list, func(h configv1.HeaderAccess) bool {
+		return h.Name == cond.name && (cond.negated && h.NotValues == nil || !cond.negated && h.Values == nil)
+	})
 	if i < 0 {
 		i = len(list)
 		list = append(list, configv1.HeaderAccess{Name: cond.name})
 	}
 	if cond.negated {
-		list[i].NotValues = distinct(list[i].NotValues, values)
+		list[i].NotValues = values
 	} else {
 		list[i].Values = values
 	}

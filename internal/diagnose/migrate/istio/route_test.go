@@ -12,7 +12,6 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/trace"
-	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/framework/migratetest"
 	"aether.io/aether/test/framework/must"
@@ -61,7 +60,7 @@ services:
 	for _, v := range all {
 		for _, r := range v.rules {
 			for _, m := range r.matches {
-				if v.host != host || !m.URI.fits(c.path) || !m.Method.fits(c.method) || !m.Headers["x-role"].fits(c.header) || !m.Query["v"].fits(version) {
+				if v.host != host || !m.URI.fits(c.path) || !m.Method.fits(c.method) || !m.Headers["x-role"].fits(c.role()) || !m.Query["v"].fits(version) {
 					continue
 				}
 				own := "shop/" + r.backend + ":80 " + cmp.Or(r.rewrite, c.path)
@@ -115,8 +114,8 @@ func (g generator) virtualServices(sizes ...int) (list []virtualService, manifes
 // send evaluates Aether's Envoy routes and the AuthPolicies that apply. It returns the backend and path, or "".
 func send(t *testing.T, in *analyze.Translation, c call, version string) string {
 	t.Helper()
-	input := trace.Input{URL: "http://" + c.host + c.path + "?v=" + version, Method: c.method, Client: netip.MustParseAddr(c.address)}
-	for _, name := range []string{"x-role", "authorization"} {
+	input := trace.Input{URL: "http://" + c.host + c.path + c.query(version), Method: c.method, Client: netip.MustParseAddr(c.address)}
+	for _, name := range append([]string{"host"}, sentHeaders...) {
 		for _, value := range c.Values(name) {
 			input.Headers = append(input.Headers, name+": "+value)
 		}
@@ -128,18 +127,14 @@ func send(t *testing.T, in *analyze.Translation, c call, version string) string 
 		}
 	}
 	outcome := result.Outcomes[0]
-	return strings.TrimSpace(outcome.Backend + " " + strings.TrimSuffix(outcome.Path, "?v="+version))
+	return strings.TrimSpace(outcome.Backend + " " + strings.TrimSuffix(outcome.Path, c.query(version)))
 }
 
 func (c call) passes(spec configv1.AuthPolicySpec) bool {
 	inside := func(block configv1.CIDR) bool { return fits(string(block), c.address) }
-	trusted := func(p configv1.JWTProvider) bool { return c.hasClaim("iss", []string{string(p.Issuer)}) }
-	missing := func(r configv1.JWTRequiredClaim) bool {
-		return !c.hasClaim(string(r.Claim), mesh.Strings[string](r.Values))
-	}
 	addresses := cmp.Or(spec.ClientIP, &configv1.ClientIPFilter{})
 	return (addresses.Allow == nil || slices.ContainsFunc(addresses.Allow, inside)) && !slices.ContainsFunc(addresses.Deny, inside) &&
-		(spec.JWT == nil || slices.ContainsFunc(spec.JWT.Providers, trusted) && !slices.ContainsFunc(spec.JWT.RequiredClaims, missing)) &&
+		(spec.JWT == nil || c.hasToken(spec.JWT)) &&
 		(spec.External == nil || c.approved)
 }
 
@@ -171,37 +166,81 @@ func TestTheFirstMatchWins(t *testing.T) {
 	seen.require(t, 5, "damage", "routed true", "routed false")
 }
 
+var proxies = workload{"edge", labelSet{"istio": "ingress"}}
+
+// compareGateways fails if a request reaches another backend than in Istio, unless the report accounts for it.
+func (g generator) compareGateways(t *testing.T, in installation, services []virtualService, input string, seen tally) {
+	t.Helper()
+	input += in.manifests()
+	out := convert(t, input)
+	routes := translate(t, out.text)
+	for range 50 {
+		c := g.unusualRequest()
+		c.to, c.port = proxies, 8080
+		want, got, allowed := firstMatch(services, c, "2"), send(t, routes, c, "2"), in.allows(c)
+		correct := got == want || len(c.roles) > 1 // The report says that routes read a repeated header differently.
+		switch {
+		case got != "" && !allowed:
+			findings := out.explain(in, c)
+			correct = correct && findings != nil
+			seen.add(findings)
+			seen["reported"]++
+		case got != "":
+			seen["allowed"]++
+		case !allowed:
+			correct = true
+			seen["denied"]++
+		case !correct:
+			correct = out.verdict == analyze.Unsupported || in.mayDenyMore(c)
+			seen["denied only by Aether"]++
+		}
+		if !correct {
+			t.Fatalf("%+v reaches %q; Istio routes it to %q, and allows it: %t\n%s\n%s", c, got, want, allowed, input, out.text)
+		}
+	}
+}
+
+// mayDenyMore reports whether a Gateway is known to be stricter for a request. A protected path or host also hides its
+// other spellings.
+func (in installation) mayDenyMore(c call) bool {
+	text := in.manifests()
+	return c.path == "/A" || c.path == "/a/" || c.place == inQuery || c.hostPort != "" && strings.Contains(strings.ToLower(text), "hosts") ||
+		strings.Contains(text, "[permission]")
+}
+
 func TestGatewaysAllowNothingThatIstioDenies(t *testing.T) {
-	seen, proxies := tally{}, workload{"edge", labelSet{"istio": "ingress"}}
+	seen := tally{}
 	for seed := range 5 * *scale {
 		g := newGenerator(seed)
 		services, input := g.virtualServices(2, 3)
-		in := installation{issuers: []requestAuthentication{{proxies, firstIssuer}, {proxies, secondIssuer}}[:g.IntN(3)]}
+		cookie := g.IntN(4) == 0
+		in := installation{issuers: []requestAuthentication{{proxies, firstIssuer, cookie}, {proxies, secondIssuer, cookie}}[:g.IntN(3)]}
 		for range 1 + g.IntN(3) {
 			rules := []rule{g.rule("remoteIpBlocks", "requestPrincipals"), g.rule("remoteIpBlocks", "namespaces")}
 			in.authorizations = append(in.authorizations, authorization{workload: proxies, action: pick(g, "ALLOW", "DENY", "DENY", "CUSTOM"), rules: rules[:1+g.IntN(2)]})
 		}
-		input += in.manifests()
-		out := convert(t, input)
-		routes := translate(t, out.text)
-		for range 50 {
-			c := g.request()
-			c.to, c.port = proxies, 8080
-			want := firstMatch(services, c, "2")
-			if want != "" && !in.allows(c) {
-				want = ""
-				seen["denied"]++
-			}
-			// A protected exact path also hides its other spellings.
-			mayDeny := out.verdict == analyze.Unsupported || c.path == "/A" || c.path == "/a/"
-			got := send(t, routes, c, "2")
-			if got != want && (got != "" || !mayDeny) {
-				t.Fatalf("seed %d: %+v reaches %q, want %q\n%s\n%s", seed, c, got, want, input, out.text)
-			}
-			if got != "" {
-				seen["allowed"]++
-			}
-		}
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { g.compareGateways(t, in, services, input, seen) })
 	}
 	seen.require(t, 10, "allowed", "denied")
+}
+
+func TestRareRequestsToGatewaysAreDenied(t *testing.T) {
+	services := []virtualService{{"*", []httpRule{{matches: []requestMatch{{}}, backend: "cart"}}}}
+	input := document("networking.istio.io/v1", "Gateway", "shop", "web", "selector: {istio: ingress}, servers: [{port: {number: 80, protocol: HTTP}, hosts: ['*']}]") +
+		document("networking.istio.io/v1", "VirtualService", "shop", "web", "hosts: ['*'], gateways: [web], http: [{route: [{destination: {host: cart, port: {number: 80}}}]}]")
+	for name, in := range map[string]installation{
+		"a host with a port":           {authorizations: []authorization{{proxies, "ALLOW", to("hosts", "a.example.com", "b.example.com:8080"), false}}},
+		"an empty header":              {authorizations: []authorization{{proxies, "DENY", when("request.headers[x-role]", "*"), false}}},
+		"a token in the query":         {issuers: []requestAuthentication{{proxies, secondIssuer, false}}},
+		"a token after another cookie": {issuers: []requestAuthentication{{proxies, secondIssuer, true}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			seen := tally{}
+			newGenerator(0).compareGateways(t, in, services, input, seen)
+			seen.require(t, 1, "allowed", "denied")
+			if seen["reported"] > 0 {
+				t.Error("Aether allows requests that Istio denies")
+			}
+		})
+	}
 }

@@ -15,7 +15,10 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-const dataplaneLabel = "istio.io/dataplane-mode"
+const (
+	dataplaneLabel = "istio.io/dataplane-mode"
+	injectLabel    = "sidecar.istio.io/inject"
+)
 
 // scope is the set of pods that have some labels in one namespace.
 type scope struct {
@@ -56,6 +59,21 @@ func (s scope) overlaps(o scope) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.pods, func(p *corev1.Pod) bool { return selects(o.labels, p.Labels) })
+}
+
+// isRelatedByPods reports whether a later pod can change the results of covers or overlaps.
+func (s scope) isRelatedByPods(o scope) bool {
+	return !labels.Conflicts(s.labels, o.labels) && !s.overlaps(o) || s.covers(o) != selects(s.labels, o.labels) || o.covers(s) != selects(o.labels, s.labels)
+}
+
+// canExcludeLaterPods reports whether a later pod may be in both scopes, and has a label that today's pods of s lack.
+func (s scope) canExcludeLaterPods(o scope) bool {
+	for name, value := range o.labels {
+		if !slices.ContainsFunc(s.pods, func(p *corev1.Pod) bool { return p.Labels[name] == value }) {
+			return !labels.Conflicts(s.labels, o.labels)
+		}
+	}
+	return false
 }
 
 func (s scope) selector() configv1.PodSelector {
@@ -105,7 +123,7 @@ func (c *converter) isLabeled(namespace string) bool {
 func (c *converter) isAmbient(s scope) bool {
 	own := c.namespace(s.namespace).Labels
 	ambient := func(p *corev1.Pod) bool {
-		injected := p.Labels["sidecar.istio.io/inject"] == "true" || own["istio-injection"] == "enabled"
+		injected := p.Labels[injectLabel] == "true" || own["istio-injection"] == "enabled"
 		return cmp.Or(p.Labels[dataplaneLabel], own[dataplaneLabel]) == "ambient" && !injected
 	}
 	return slices.ContainsFunc(s.pods, ambient) || len(s.pods) == 0 && ambient(&corev1.Pod{})

@@ -82,8 +82,8 @@ func (s *splitter) matcherFor(p *policy, r region) func(condition, string) truth
 			return min(maybe, truthOf(s.gateway.verifiesClients()))
 		case cond.attribute == portAttribute && s.port != 0:
 			return truthOf(parsePort(value) == s.port)
-		case cond.attribute == hostAttribute:
-			return matchesHost(strings.ToLower(value), s.host)
+		case cond.attribute == hostAttribute && !testable:
+			return matchesHost(value, s.host)
 		case !testable:
 			return maybe
 		case s.matcher.Covers(test, r.Match):
@@ -98,24 +98,6 @@ func (s *splitter) matcherFor(p *policy, r region) func(condition, string) truth
 func (g *gateway) verifiesClients() bool {
 	own := g.parameters.Spec.Clients.TLS
 	return g.Spec.TLS != nil || own != nil && len(own.ClientCertificates) > 0
-}
-
-// matchesHost relies on [gateway.policyHosts]: a wildcard has no requests for the hosts that policies name.
-func matchesHost(pattern, host string) truth {
-	name, _, hasPort := strings.Cut(pattern, ":")
-	switch {
-	case pattern == "*":
-		return yes
-	case host == "":
-		return maybe
-	case hasPort:
-		return min(maybe, matchesHost(name, host))
-	case hostname.Valid(pattern):
-		return truthOf(hostname.Covers(pattern, host))
-	case hostname.IsWildcard(host):
-		return maybe
-	}
-	return truthOf(matchesPattern(pattern, host))
 }
 
 // policyHosts returns the hosts that need their own routes, because a policy names them.
@@ -150,13 +132,30 @@ func (s *splitter) testFor(p *policy, cond condition, value string) (migrate.Mat
 			m.Path.Value = strings.NewReplacer(`\{\*\}`, `[^/]+`, `\{\*\*\}`, `.*`).Replace(regexp.QuoteMeta(value))
 		}
 		return m, !s.settings.decodesSlashes()
+	case hostAttribute:
+		port := p.hostPortExpression(cond, value)
+		m.Headers = []route.HeaderMatch{{Name: cond.name, Value: port, Regex: true}}
+		return m, port != "" && matchesHost(value, s.host) == yes
+	case queryAttribute:
+		m.Query = []route.HeaderMatch{{Name: cond.name, Value: ".*", Regex: true}}
+		return m, p.tokens != nil
 	case headerAttribute:
-		m.Headers = []route.HeaderMatch{{Name: cond.name, Value: patternExpression(value), Regex: true}}
+		m.Headers = []route.HeaderMatch{{Name: cond.name, Value: p.headerExpression(cond, value), Regex: true}}
 		changed := p.action != custom && p.tokens == nil && slices.Contains(s.gateway.identityHeaders(), cond.name)
 		return m, !changed && !reservedHeader.MatchString(cond.name) && !forwardingHeader.MatchString(cond.name)
 	default:
 		return m, false
 	}
+}
+
+func (p *policy) headerExpression(cond condition, value string) string {
+	switch {
+	case value == "*": // Istio also matches an empty header.
+		return ".*"
+	case p.tokens != nil && cond.name == cookieHeader:
+		return `(.*;\s*)?` + patternExpression(value)
+	}
+	return patternExpression(value)
 }
 
 func patternExpression(pattern string) string {

@@ -179,6 +179,7 @@ func (c *converter) convertForMesh(v *virtualService, claimed map[key.Name]bool,
 		service := c.service(name)
 		switch {
 		case !isService:
+			c.guardHost(v.Subject, host)
 			v.Unsupported("spec.hosts", "routes in the mesh apply only to Services, so calls to %s go to the address that the caller dials", host)
 			continue
 		case service == nil:

@@ -10,6 +10,12 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
+// Both products split the claim scope into words. Only one of them splits each of these claims.
+const (
+	splitByAether = "scp"
+	splitByIstio  = "permission"
+)
+
 // claimName returns the name of a claim, or a JSON Pointer for a nested one.
 func claimName(parts []string) (name string) {
 	if len(parts) == 1 && !strings.HasPrefix(parts[0], "/") {
@@ -30,6 +36,8 @@ func tokenMatch(cond condition) *configv1.JWTMatch {
 	case cond.attribute == subjectAttribute:
 		return subjectMatch(distinct(cond.values))
 	case slices.ContainsFunc(cond.values, hasWildcard):
+		return nil
+	case (cond.name == splitByAether || cond.name == splitByIstio) && strings.Contains(strings.Join(cond.values, ""), " "):
 		return nil
 	case cond.name == "iss":
 		return &configv1.JWTMatch{Issuers: values}
@@ -134,8 +142,9 @@ func (c *converter) tokenTestsAt(b *binding, cl clause) []tokenTest {
 	}
 	list, converted := tokenTests(cl, verifiersOf(sources))
 	requiresToken := slices.ContainsFunc(cl.only(tokenAttributes...).conditions, func(cond condition) bool { return !cond.negated })
+	deniesWord := slices.ContainsFunc(cl.only(claimAttribute).conditions, func(cond condition) bool { return cond.name == splitByIstio && !b.favors(cond) })
 	switch {
-	case !converted || b.allows() && !requiresToken:
+	case !converted || deniesWord || b.allows() && !requiresToken:
 		converted = false
 		b.approximate(cl, "an AccessPolicy cannot express these conditions on the token")
 	case partial:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -19,13 +20,13 @@ const (
 	waypointLabel = "istio.io/use-waypoint"
 )
 
-// waypointOf returns the identity of a Service's waypoint, which is also the name of its Gateway.
-func (c *converter) waypointOf(s *corev1.Service) (identity, bool) {
-	own := s.Labels
+// waypointOf returns the identity of the waypoint of a Service or ServiceEntry, which is also the name of its Gateway.
+func (c *converter) waypointOf(o metav1.Object) (identity, bool) {
+	own := o.GetLabels()
 	if own[waypointLabel] == "" {
-		own = c.namespace(s.Namespace).Labels
+		own = c.namespace(o.GetNamespace()).Labels
 	}
-	id := identity{Namespace: cmp.Or(own[waypointLabel+"-namespace"], s.Namespace), Name: own[waypointLabel]}
+	id := identity{Namespace: cmp.Or(own[waypointLabel+"-namespace"], o.GetNamespace()), Name: own[waypointLabel]}
 	return id, id.Name != "" && id.Name != "none"
 }
 
@@ -43,11 +44,15 @@ func (c *converter) attachByRef(p *policy, ref targetRef) {
 	for _, g := range gateways {
 		g.attach(p)
 	}
-	services := where(migrate.All[*corev1.Service](c.Conversion), func(s *corev1.Service) bool {
-		waypoint, has := c.waypointOf(s)
+	targets := func(kind object.Kind, o metav1.Object) bool {
+		waypoint, has := c.waypointOf(o)
 		viaWaypoint := ref.Kind == object.Gateway && waypoint == name || ref.Kind == object.GatewayClass && ref.Name == waypointClass
-		return ref.Kind == object.Service && nameOf(s) == name || has && viaWaypoint
-	})
+		return ref.Kind == kind && nameOf(o) == name || has && viaWaypoint
+	}
+	c.egressGuards = append(c.egressGuards, egressGuard{p.Key, func(e serviceEntry) bool {
+		return targets(e.Key.Kind, &metav1.ObjectMeta{Namespace: e.Key.Namespace, Name: e.Key.Name, Labels: e.Meta.Labels})
+	}})
+	services := where(migrate.All[*corev1.Service](c.Conversion), func(s *corev1.Service) bool { return targets(object.Service, s) })
 	known := len(gateways)+len(services) > 0
 	if o := c.Objects[name.Object(ref.Kind)]; o != nil && cmp.Or(o.GetLabels()["istio.io/waypoint-for"], "service") != "service" {
 		known = false
@@ -136,6 +141,33 @@ func (c *converter) separateLayers(b *binding) {
 	if len(spec.Rules) > 0 {
 		o := b.add("-layers", spec)
 		b.Unsupported("", "the policies of Service %s and other policies of its pods allow different calls, but Allow rules add up; AccessPolicy %s denies the affected callers", b.service.Name, o.Name)
+	}
+}
+
+// noteBothPaths reports a policy of pods that denies a call on only one of its two paths, through a waypoint or to a
+// pod IP. An AccessPolicy cannot tell them apart.
+func (c *converter) noteBothPaths(b *binding) {
+	for _, service := range c.services[b.namespace] {
+		behind, ports := c.scope(b.namespace, service.Spec.Selector), portSet{}
+		waypoint, hasWaypoint := c.waypointOf(service)
+		if !hasWaypoint || len(behind.labels) == 0 || !behind.overlaps(b.scope) {
+			continue
+		}
+		ports.add(service, behind.pods)
+		all := c.overlapping(behind)
+		layer := where(all, func(o *binding) bool { return o.service == service })
+		deniesWaypoint := func(port int32) bool {
+			return c.admits([]*binding{b}, behind, waypoint, port) != yes && c.admits(where(all, (*binding).atPod), behind, waypoint, port) != yes
+		}
+		if len(layer) == 0 && slices.ContainsFunc(b.clauses, func(cl clause) bool { return cl.has(callerAttributes...) }) {
+			b.Differs("spec.rules", "the callers of Service %s arrive with their own identities instead of the waypoint's; check that the rules allow them", service.Name)
+		}
+		switch {
+		case len(layer) == 0 && slices.ContainsFunc(ports.numbers(), deniesWaypoint):
+			widens(b.Subject, "spec.rules", "the pods deny their waypoint, but a caller that may call a pod IP may now call Service %s too", service.Name)
+		case b.allows() && slices.ContainsFunc(layer, (*binding).allows):
+			widens(b.Subject, "spec.rules", "a caller that may call Service %s through its waypoint may now send the same call to a pod IP", service.Name)
+		}
 	}
 }
 

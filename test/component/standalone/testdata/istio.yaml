@@ -32,3 +32,13 @@ spec:
   - to: [{operation: {hosts: [shop.example.com], paths: ["*/debug"]}}]
   - from: [{source: {notRemoteIpBlocks: [192.0.2.0/24]}}]
     to: [{operation: {hosts: [office.example.com]}}]
+  - to: [{operation: {notHosts: [shop.example.com], paths: [/api/cart]}}]
+---
+apiVersion: security.istio.io/v1
+kind: RequestAuthentication
+metadata: {name: web}
+spec:
+  selector: {matchLabels: {istio: ingress}}
+  jwtRules:
+  - issuer: https://login.example.com
+    jwks: '{"keys": [{"kty": "OKP", "crv": "Ed25519", "x": "O2onvM62pC1io6jQKm8Nc2UyFXcd4kOmOsBIoYtZ2ik"}]}'

@@ -40,7 +40,7 @@ spec:
 ---
 apiVersion: v1
 kind: Pod
-metadata: {namespace: shop, name: stock, labels: {app: stock, tier: back}}
+metadata: {namespace: shop, name: stock, labels: {app: stock, tier: back, team: data}}
 spec:
   serviceAccountName: stock
   containers: [{name: main, image: main, ports: [{name: web, containerPort: 8080}, {containerPort: 9090}]}]

@@ -1,5 +1,6 @@
 # warning: pods in Istio and pods in Aether have no identity for each other, so strict pods refuse the other mesh's calls; move callers together with their servers
 # warning: the mesh does not normalize paths, so a rule for paths can deny a request with dot segments, repeated slashes or percent-encoding that Istio allows
+# warning: allows more than Istio: a call to a pod IP has its caller's identity, and a node can send any request to the probe ports of its pods
 # info: the policies for pods take effect once their namespaces have the label aether.io/managed=true: shop
 
 # AuthorizationPolicy/office/login: different
@@ -7,6 +8,7 @@
 # warning: AuthorizationPolicy/office/login: a request without a route gets 404, and one without a required token 401
 
 # AuthorizationPolicy/office/staff: different
+# warning: AuthorizationPolicy/office/staff: spec.rules[0]: allows more than Istio: a valid token without the claim sub counts as a request principal
 # warning: AuthorizationPolicy/office/staff: a request without a route gets 404, and one without a required token 401
 
 # AuthorizationPolicy/shop/from-gateway: identical
@@ -80,7 +82,7 @@ spec:
 
 # RequestAuthentication/office/staff: different
 # warning: RequestAuthentication/office/staff: spec.jwtRules[0]: the application also receives the token
-# warning: RequestAuthentication/office/staff: a token needs no sub claim; a token in the query, or an invalid one after another cookie, counts as no token and is not rejected
+# warning: RequestAuthentication/office/staff: spec.jwtRules: a token in the query authenticates nobody, and on a Gateway such a request needs a bearer token too
 # warning: RequestAuthentication/office/staff: a request without a route gets 404, and one without a required token 401
 
 ---

@@ -1,6 +1,7 @@
 # warning: routes in the mesh match paths without normalizing them, and retry no error responses by default
 # warning: pods in Istio and pods in Aether have no identity for each other, so strict pods refuse the other mesh's calls; move callers together with their servers
 # warning: the mesh does not normalize paths, so a rule for paths can deny a request with dot segments, repeated slashes or percent-encoding that Istio allows
+# warning: allows more than Istio: a call to a pod IP has its caller's identity, and a node can send any request to the probe ports of its pods
 # info: the policies for pods take effect once their namespaces have the label aether.io/managed=true: shop
 
 # AuthorizationPolicy/shop/no-admin: different
