@@ -112,7 +112,8 @@ func (b *authBuilder) convertClaimRules(spec securitySpec, rules []authorization
 	case !allowsAddresses:
 	case onlyOptionalToken && !deniesAddresses && len(rules[first].Principal.ClientCIDRs) == 0:
 		b.out.Satisfy = configv1.AuthSatisfyAny
-		b.Differs(rulesField, "the token of a client with an allowed address is not verified, and backends get neither its header nor its claims")
+		b.Unsupported(rulesField, "Aether would admit an invalid token from an allowed address, so the targets deny all requests; backends would get neither its header nor its claims, and if that suffices, leave the denying AuthPolicy out")
+		deny(b.effective, b.at)
 	default:
 		b.fail(rulesField, "an address can be an alternative to a token only with jwt.optional, and without further checks")
 	}

@@ -9,7 +9,6 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
-	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -134,6 +133,7 @@ func (c *converter) convertClients(g *gateway) {
 	for _, l := range all {
 		c.convertClientValidation(l, all)
 	}
+	g.keepDefaultCurves()
 	for _, p := range g.parents {
 		c.convertHealthChecks(p)
 	}
@@ -252,9 +252,7 @@ func (s *source) addHealthRoute(name key.Name, path string) *gatewayv1.HTTPRoute
 	s.Differs("spec.healthCheck", "becomes a route, which needs a matching listener hostname, yields to routes with hostnames, and does not fail while a proxy drains; prefer a TCP probe")
 	match := gatewayv1.HTTPRouteMatch{Path: &gatewayv1.HTTPPathMatch{Type: new(gatewayv1.PathMatchExact), Value: &path}}
 	r := &gatewayv1.HTTPRoute{Spec: gatewayv1.HTTPRouteSpec{Rules: []gatewayv1.HTTPRouteRule{{Matches: []gatewayv1.HTTPRouteMatch{match}}}}}
-	s.Add(object.HTTPRoute, name, r)
-	refs := []targetRef{target{Key: keyOf(object.HTTPRoute, r)}.ref()}
+	refs := addFixedResponse(s.Subject, name, r, 200)
 	s.Add(object.AuthPolicy, name, &configv1.AuthPolicy{Spec: configv1.AuthPolicySpec{TargetRefs: refs, Public: true}})
-	s.Add(kindTrafficPolicy, name, &trafficv1.TrafficPolicy{Spec: trafficv1.TrafficPolicySpec{TargetRefs: refs, DirectResponse: &trafficv1.DirectResponse{StatusCode: 200}}})
 	return r
 }

@@ -82,6 +82,8 @@ func (c *converter) convertClientValidation(l listenerClients, all []listenerCli
 	})
 	old, _ := c.Objects[g.Key].(*gatewayv1.Gateway)
 	refs, err := c.caReferences(e, g, in.CACertificateRefs)
+	// Only the setting for a hostname reads Secrets.
+	isSecret := func(ref configv1.CACertificateRef) bool { return ref.Kind == string(object.Secret) }
 	switch {
 	case !e.understood():
 		l.close(e, field, "the policy has a field that cannot be converted")
@@ -91,11 +93,11 @@ func (c *converter) convertClientValidation(l listenerClients, all []listenerCli
 		l.close(e, field+".caCertificateRefs", err.Error())
 	case old.Spec.TLS != nil && old.Spec.TLS.Frontend != nil:
 		l.close(e, field, "the Gateway also has spec.tls.frontend")
-	case !sharesPort && !optional:
+	case !sharesPort && !optional && !slices.ContainsFunc(refs, isSecret):
 		g.verifyPort(l.Port, refs)
 		e.share(g.object)
 	case l.Hostname == nil || !l.isHTTP():
-		l.close(e, field, "optional certificates, and a port with several policies, need an HTTPS listener with a hostname")
+		l.close(e, field, "optional certificates, a CA in a Secret, and a port with several policies need an HTTPS listener with a hostname")
 	default:
 		l.verifyHost(refs, optional)
 	}
@@ -153,4 +155,15 @@ func (l listenerClients) verifyHost(refs []configv1.CACertificateRef, optional b
 	clients.TLS = cmp.Or(clients.TLS, &configv1.ClientTLS{})
 	clients.TLS.ClientCertificates = append(clients.TLS.ClientCertificates, entry)
 	l.policy.Differs(field, "applies to %s on every listener; if certificates are required, plain HTTP is redirected", entry.Hostname)
+}
+
+// keepDefaultCurves sets Envoy's default curves, because Aether has others where it verifies client certificates.
+func (g *gateway) keepDefaultCurves() {
+	clients := g.parameters.Spec.Clients
+	settings := cmp.Or(clients.TLS, &configv1.ClientTLS{})
+	verifiesPort := g.object.Spec.TLS != nil && g.object.Spec.TLS.Frontend != nil
+	if settings.Curves == nil && (verifiesPort || settings.ClientCertificates != nil) {
+		settings.Curves = []configv1.Curve{"X25519MLKEM768", "X25519", "P-256"}
+		clients.TLS = settings
+	}
 }

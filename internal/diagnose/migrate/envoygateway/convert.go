@@ -91,7 +91,10 @@ func (c *converter) reportDefaults() {
 		c.Note(migrate.Warning, "--gateway does not apply to Envoy Gateway, because each of its Gateways gets a new one")
 	}
 	c.Note(migrate.Warning, "Envoy Gateway's own configuration file is not read, so its extension server and its default EnvoyProxy are unknown")
-	c.Note(migrate.Warning, "backends get a client's X-Forwarded-* headers only from trusted proxies, and no x-envoy-* headers")
-	c.Note(migrate.Warning, "Aether retries failed connections, ejects failing endpoints, accepts HTTP/1.0, and has no default limit of 1,024 requests per backend")
-	c.Note(migrate.Warning, "the bodies of the proxy's own errors differ, and other spellings of a protected path, such as /Admin, get 404")
+	c.Note(migrate.Warning, "backends get a client's X-Forwarded-*, Forwarded and X-Real-IP only from trusted proxies, and no x-envoy-* headers")
+	c.Note(migrate.Warning, "backends always get X-Forwarded-Host, X-Forwarded-Port, the peer in X-Forwarded-For, and a new X-Request-Id")
+	c.Note(migrate.Warning, "Aether retries failed connections, repeats idempotent requests after a lost connection, ejects failing endpoints, and has no default limit of 1,024 requests per backend")
+	c.Note(migrate.Warning, "Aether accepts HTTP/1.0, unregistered methods, a final dot in Host, an unknown Upgrade, and Basic or Bearer in lower case; Envoy Gateway rejects them")
+	c.Note(migrate.Warning, "a repeated header matches if any of its values does")
+	c.Note(migrate.Warning, "the bodies and headers of the proxy's own errors differ, and other spellings of a protected path, such as /Admin or an exact path with a final slash, get 404")
 }

@@ -81,6 +81,13 @@ func TestConvert(t *testing.T) {
 	remoteCheck := manifest("SecurityPolicy", "shop/s", onRoute+"extAuth: {http: {backendRefs: [{name: sso, namespace: id, port: 80}], path: /check}}")
 	tcp := manifest("TCPRoute", "infra/db", "parentRefs: [{name: web}], rules: [{"+toApp+"}]")
 	twoHosts := webWith(tlsListener("a", "HTTPS") + "," + tlsListener("b", "HTTPS"))
+	headerOrMethod := web + appWith("{name: a, matches: [{headers: [{name: a, value: b}]}], "+toApp+"}, {name: b, matches: [{method: GET}], "+toApp+"}")
+	pages := manifest("HTTPRoute", "shop/pages", "parentRefs: [{name: web, namespace: infra}], hostnames: [pages.example.com], rules: [{backendRefs: [{name: pages, port: 80}]}]")
+	fetch := manifest("BackendTrafficPolicy", "shop/t", onRoute+"responseOverride: [{match: {statusCodes: [{value: 503}]}, redirect: {hostname: pages.example.com, path: {replaceFullPath: /503}}}]")
+	loginAt := func(endpoints string) string {
+		oidc := strings.Replace(login, "{issuer:", "{"+toApp+", "+endpoints+", issuer:", 1)
+		return shop + manifest("SecurityPolicy", "shop/s", onRoute+oidc+", jwt: {providers: [{"+provider+", extractFrom: {cookies: [id]}}]}")
+	}
 	for name, c := range map[string]struct {
 		input  string
 		want   []string
@@ -102,6 +109,37 @@ func TestConvert(t *testing.T) {
 		"a login gets the claims of jwt": {
 			input: proxyWith("") + shop + manifest("SecurityPolicy", "shop/s", onRoute+login+", jwt: {providers: [{"+provider+", extractFrom: {cookies: [id]}}]}, authorization: {rules: ["+allowGroup("a")+","+allowGroup("b")+"]}"),
 			want:  []string{"name:app}],oidc:{", "requiredClaims:[{claim:groups,values:[a,b]}]", "logoutPath:/logout", "allowExternalNames:true"},
+		},
+		"a login with both endpoints and keys discovers nothing": {
+			input: loginAt(`authorizationEndpoint: "https://id.example.com/a", tokenEndpoint: "https://id.example.com/t"`),
+			want:  []string{"oidc:{issuer:https://id.example.com,authorizationEndpoint:", "backendRef:{name:app,port:80}"},
+		},
+		"a login with one endpoint keeps the backend for discovery": {
+			input: loginAt(`authorizationEndpoint: "https://id.example.com/a"`),
+			want:  []string{"oidc:{issuer:https://id.example.com,backendRef:{name:app,port:80}"},
+		},
+		"an address in place of a token denies until the user accepts it": {
+			input: shop + manifest("SecurityPolicy", "shop/s", onRoute+"jwt: {optional: true, providers: [{"+provider+"}]}, "+
+				"authorization: {rules: [{action: Allow, principal: {clientCIDRs: [10.0.0.0/8]}}, "+allowGroup("a")+"]}"),
+			want: []string{"satisfy:Any", "name:app}]," + denial}, absent: "public",
+		},
+		"a method overtakes a header": {input: headerOrMethod, want: []string{"spec.rules[1]: can take requests that also match spec.rules[0]"}},
+		"a method must not overtake a protected rule": {
+			input: headerOrMethod + manifest("SecurityPolicy", "shop/s", strings.Replace(onRoute, "app", "app, sectionName: a", 1)+basic),
+			want:  []string{"sectionName:b}]," + denial}, absent: "sectionName:a}]," + denial,
+		},
+		"exclusive matches have no order": {
+			input: web + appWith("{matches: [{path: {value: /a}, method: GET}], "+toApp+"}, {matches: [{path: {value: /a/}, method: PUT}]}"), absent: "can take",
+		},
+		"unmatched requests stay on their host": {
+			input: shop + strings.Replace(pages, "{backendRefs", "{matches: [{path: {value: /a}}], backendRefs", 1) + manifest("SecurityPolicy", "infra/s", onGateway+basic),
+			want:  []string{"name:pages-unmatched}],directResponse:{statusCode:404"},
+		},
+		"a host with a rule for all requests needs no other": {input: shop + pages, absent: "unmatched"},
+		"a page from a route":                                {input: shop + pages + fetch, want: []string{"codes:[503],backendRef:{name:pages,port:80},path:/503"}},
+		"a page from a protected route": {
+			input: shop + pages + fetch + manifest("SecurityPolicy", "infra/s", onGateway+basic),
+			want:  []string{"error: BackendTrafficPolicy/shop/t: spec.responseOverride[0].redirect"}, absent: "errorPages:",
 		},
 		"a grant is carried over": {
 			input: shop + remoteCheck + manifest("ReferenceGrant", "id/g", "from: [{group: "+group+`, kind: SecurityPolicy, namespace: shop}], to: [{group: "", kind: Service}]`),
@@ -145,6 +183,18 @@ func TestConvert(t *testing.T) {
 		"client certificates for one listener": {
 			input: twoHosts + manifest("ClientTrafficPolicy", "infra/c", onListener+"tls: {ecdhCurves: [P-384], clientValidation: {caCertificateRefs: [{name: ca}]}}"),
 			want:  []string{"clientCertificates:[{hostname:b.example.com", "curves:[P-384]", "have different values"},
+		},
+		"client certificates add no curves": {
+			input: twoHosts + manifest("ClientTrafficPolicy", "infra/c", onGateway+"tls: {clientValidation: {caCertificateRefs: [{name: ca}]}}"),
+			want:  []string{"curves:[X25519MLKEM768,X25519,P-256]"},
+		},
+		"a rewrite does not restore the settings that a policy replaces": {
+			input: web + appWith(`{filters: [{type: URLRewrite, urlRewrite: {path: {type: ReplaceFullPath, replaceFullPath: "/?a"}}}], `+toApp+"}") +
+				manifest("BackendTrafficPolicy", "shop/t", onRoute+"retry: {}"),
+			want: []string{"binding:true"}, absent: "merge:true",
+		},
+		"a rule without backends gets no CORS filter": {
+			input: web + appWith("{}") + manifest("SecurityPolicy", "shop/s", onRoute+"cors: {}"), absent: "type:CORS",
 		},
 		"a pinned client certificate": {
 			input: twoHosts + manifest("ClientTrafficPolicy", "infra/c", onListener+"tls: {clientValidation: {caCertificateRefs: [{name: ca}], spkiHashes: [a]}}"),

@@ -29,14 +29,16 @@ func (c *converter) corsPolicy(rule target, l *listener) effective {
 	return e
 }
 
-// convertCORS adds a CORS filter. In Envoy Gateway, a rule's own filter takes precedence.
+// convertCORS adds a CORS filter. In Envoy Gateway, a rule's own filter takes precedence, and redirects and direct
+// responses have no CORS.
 func (b *ruleBuilder) convertCORS() {
 	e := b.c.corsPolicy(target{b.v.Key, b.section()}, b.v.listeners[0])
-	if !e.exists() || slices.ContainsFunc(b.http.Filters, func(f gatewayv1.HTTPRouteFilter) bool { return f.CORS != nil }) {
+	if !e.exists() || len(b.http.BackendRefs) == 0 || slices.ContainsFunc(b.http.Filters, func(f gatewayv1.HTTPRouteFilter) bool { return f.CORS != nil }) {
 		return
 	}
 	in := specOf[securitySpec](e).CORS
 	e.Differs("spec.cors", "becomes a filter of each current rule; a preflight from another origin gets 403, and the backend's CORS headers are dropped")
+	e.Differs("spec.cors", "responses have Vary: Origin, error pages have CORS headers too, and a preflight gets * for a wildcard and a default maxAge of 5 s")
 	b.http.Filters = append(b.http.Filters, gatewayv1.HTTPRouteFilter{Type: gatewayv1.HTTPRouteFilterCORS, CORS: &gatewayv1.HTTPCORSFilter{
 		AllowOrigins:     wildcardSet(in.AllowOrigins),
 		AllowMethods:     wildcardSet(in.AllowMethods),

@@ -76,6 +76,9 @@ func (b *authBuilder) convertJWT(in *jwtAuth, required *jwtPrincipal) {
 	}
 	for _, h := range first.ClaimToHeaders {
 		out.ClaimHeaders = append(out.ClaimHeaders, configv1.JWTClaimHeader{Claim: claimName(h.Claim), Header: h.Header})
+		for _, g := range b.at.gateways {
+			g.Differs("", "Envoy Gateway removes a client's %s on all routes of a listener, and Aether only where a policy sets it; remove it with a RequestHeaderModifier on other routes whose backends trust it", h.Header)
+		}
 	}
 	if required != nil {
 		out.RequiredClaims = b.requiredClaims(required)

@@ -3,9 +3,7 @@ package envoygateway
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -70,6 +68,7 @@ func (c *converter) restrictMethods(v *variant, r *gatewayv1.HTTPRoute) bool {
 			}
 		}
 		e.Differs(rulesField, "the route's matches enforce the methods, so a rule that you add later allows all methods")
+		e.Differs(rulesField, "other methods get their denial from a separate rule, which has the policies of the route and no filters")
 		r.Spec.Rules[i].Matches = narrowed
 	}
 	if others.Matches != nil {
@@ -80,16 +79,10 @@ func (c *converter) restrictMethods(v *variant, r *gatewayv1.HTTPRoute) bool {
 
 // countMatches returns the number of matches on a route's hosts whose paths can tie with the given one.
 func (c *converter) countMatches(r *route, path *gatewayv1.HTTPPathMatch) (n int) {
-	rank := func(p *gatewayv1.HTTPPathMatch) string {
-		if *p.Type == gatewayv1.PathMatchRegularExpression {
-			return fmt.Sprint(len(*p.Value))
-		}
-		return string(*p.Type) + strings.TrimSuffix(*p.Value, "/")
-	}
 	for _, o := range migrate.All[*gatewayv1.HTTPRoute](c.Conversion) {
 		other := asRoute(o)
 		for _, match := range other.matches() {
-			if r.sharesHost(other) && rank(match.Path) == rank(path) {
+			if r.sharesHost(other) && pathRank(match.Path) == pathRank(path) {
 				n++
 			}
 		}

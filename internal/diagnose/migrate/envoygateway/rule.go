@@ -59,7 +59,7 @@ func (r *route) nameRule(index int) {
 }
 
 // addRuleSettings adds a binding policy, which can share its target with a converted BackendTrafficPolicy.
-func (v *variant) addRuleSettings(r *route, section string, s ruleSettings) {
+func (c *converter) addRuleSettings(v *variant, r *route, section string, s ruleSettings) {
 	for _, from := range s.sources {
 		from.Share(r.Object)
 	}
@@ -69,7 +69,8 @@ func (v *variant) addRuleSettings(r *route, section string, s ruleSettings) {
 	policy := &trafficv1.TrafficPolicy{Spec: s.spec}
 	policy.Spec.TargetRefs = []targetRef{target{r.key(), section}.ref()}
 	policy.Spec.Binding = true
-	policy.Spec.Merge = true
+	// Beside such a policy, a merge would restore the less specific settings that it replaces.
+	policy.Spec.Merge = c.traffic.byTarget[target{v.Key, section}] == nil
 	v.Add(kindTrafficPolicy, key.Name{Namespace: r.GetNamespace(), Name: v.Key.Name + "-" + cmp.Or(section, "rules")}, policy)
 }
 

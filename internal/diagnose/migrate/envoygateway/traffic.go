@@ -112,7 +112,7 @@ func (c *converter) httpTraffic(e effective, in trafficSpec, at site) trafficv1.
 		LoadBalancer:      e.loadBalancer(in.LoadBalancer),
 		CircuitBreaker:    e.circuitBreaker(in.CircuitBreaker),
 		HealthCheck:       e.healthCheck(in.HealthCheck.Active),
-		ErrorPages:        c.errorPages(e, in.ResponseOverride),
+		ErrorPages:        c.errorPages(e, in.ResponseOverride, at),
 		MaxRequestBodyKiB: e.kibibytes("spec.requestBuffer.limit", in.RequestBuffer.Limit, bounds{1, math.MaxInt32}),
 	}
 	if out.Timeouts.Idle == nil && extendsIdleTimeout(in.Timeout.HTTP.RequestTimeout, at.gateways) {
@@ -120,6 +120,7 @@ func (c *converter) httpTraffic(e effective, in trafficSpec, at site) trafficv1.
 	}
 	if out.MaxRequestBodyKiB != nil {
 		out.RequestBuffering = trafficv1.BufferingFull
+		e.Differs("spec.requestBuffer.limit", "every larger body gets 413, whereas Envoy Gateway can accept one that exceeds the limit with its last part")
 	}
 	if in.Retry != nil {
 		e.convertRetry(in.Retry, &out)
@@ -183,6 +184,7 @@ func (s *source) compression(in trafficSpec) *trafficv1.Compression {
 		return nil
 	}
 	s.Differs(field, "Aether has its own list of media types and one minimum size, and uses Zstd only for responses with a Content-Length")
+	s.Differs(field, "backends get Accept-Encoding, a strong ETag becomes weak instead of being removed, and the proxy's own responses differ in Vary")
 	out := &trafficv1.Compression{MinBytes: new(int32(30))}
 	if size := entries[0].MinContentLength; size != nil {
 		out.MinBytes = s.count(field, new(size.Value()), bounds{0, math.MaxInt32})

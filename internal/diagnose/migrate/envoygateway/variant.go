@@ -18,6 +18,7 @@ import (
 type variant struct {
 	*migrate.Subject
 	old       *route
+	result    object.Key
 	listeners []*listener
 	gateways  []*gateway
 	inputs    []effective // They hold each policy that the result depends on.
@@ -38,7 +39,10 @@ func (c *converter) convertRoutes() {
 		}
 		all = append(all, variants...)
 	}
+	hosts := groupByHost(all)
 	for _, v := range all {
+		c.checkOrder(v, hosts)
+		c.isolateHosts(v, hosts)
 		if v.copied {
 			v.checkTies(all)
 		}
@@ -128,9 +132,10 @@ func (c *converter) convertVariant(v *variant, hasSiblings bool) {
 	}
 	settings := make([]ruleSettings, len(r.rules))
 	for i := range r.rules {
-		settings[i] = c.convertRule(v, r, i)
 		if restricted && i == len(r.rules)-1 {
 			settings[i].spec.DirectResponse = &trafficv1.DirectResponse{StatusCode: 403}
+		} else {
+			settings[i] = c.convertRule(v, r, i)
 		}
 		if settings[i].needsPolicy() {
 			r.nameRule(i)
@@ -144,8 +149,9 @@ func (c *converter) convertVariant(v *variant, hasSiblings bool) {
 		r = asRoute(migrate.Edit(c.Conversion, r.kind, v.old.Object))
 		*r.parents = append(*r.parents, refs...)
 	}
+	v.result = r.key()
 	for i, s := range settings {
-		v.addRuleSettings(r, r.rules[i].section(), s)
+		c.addRuleSettings(v, r, r.rules[i].section(), s)
 	}
 	if r.isHTTP() {
 		c.placeRoutePolicies(v, r)
@@ -191,7 +197,7 @@ func (c *converter) placeRoutePolicies(v *variant, r *route) {
 		}
 	}
 	if r.kind == object.GRPCRoute && ptr.Deref(specOf[clientSpec](c.clients.ofListener(l)).GRPC.EnableWeb, true) {
-		v.addRuleSettings(r, "", ruleSettings{spec: trafficv1.TrafficPolicySpec{GRPCWeb: c.grpcWeb(v)}})
+		c.addRuleSettings(v, r, "", ruleSettings{spec: trafficv1.TrafficPolicySpec{GRPCWeb: c.grpcWeb(v)}})
 	}
 }
 
