@@ -34,6 +34,7 @@ type Program struct {
 	Dir     string // directory of the Go module that builds it
 	Package string // main package; empty means the module's root package
 	LDFlags string // added to -s -w
+	GCFlags string // passed to the compiler
 	C       bool   // uses cgo, so it needs a C compiler and static C libraries
 
 	prebuilt condaPackages // preferred to the source build, if set
@@ -75,6 +76,15 @@ func Collector(root string) Program {
 // DNSPlan returns a program that runs the sources and the planner of external-dns. root is the repository root.
 func DNSPlan(root string) Program {
 	return Program{Name: "dnsplan", Dir: filepath.Join(root, "tools/dnsplan")}
+}
+
+// EnvoyGateway returns the controller of Envoy Gateway. It is not optimized, which shortens its build. root is the
+// repository root.
+func EnvoyGateway(root string) Program {
+	return Program{
+		Name: "envoy-gateway", Dir: filepath.Join(root, "tools/envoygateway"), Package: "github.com/envoyproxy/gateway/cmd/envoy-gateway",
+		GCFlags: "all=-N -l -dwarf=false",
+	}
 }
 
 // MeshEcho returns the "server" or the "client" of Istio's echo application, which the Gateway API mesh
@@ -174,10 +184,14 @@ func (p Program) Make(ctx context.Context, cache string, out io.Writer) (string,
 // name lookups, which load shared libraries at run time.
 func (p Program) flags() []string {
 	ld := strings.TrimSpace("-s -w " + p.LDFlags)
-	if !p.C {
-		return []string{"-trimpath", "-ldflags", ld}
+	flags := []string{"-trimpath"}
+	if p.GCFlags != "" {
+		flags = append(flags, "-gcflags", p.GCFlags)
 	}
-	return []string{"-trimpath", "-tags", "netgo,osusergo,sqlite_omit_load_extension", "-ldflags", ld + " -linkmode external -extldflags -static"}
+	if !p.C {
+		return append(flags, "-ldflags", ld)
+	}
+	return append(flags, "-tags", "netgo,osusergo,sqlite_omit_load_extension", "-ldflags", ld+" -linkmode external -extldflags -static")
 }
 
 // compile runs go build and reports its progress.
@@ -222,7 +236,7 @@ func (p Program) path(cache string) (string, error) {
 	if p.Package != "" {
 		fmt.Fprintln(h, p.Package)
 	}
-	if p.C {
+	if p.C || p.GCFlags != "" {
 		fmt.Fprintln(h, p.flags())
 	}
 	files, err := filepath.Glob(filepath.Join(p.Dir, "*"))
