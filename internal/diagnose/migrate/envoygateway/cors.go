@@ -39,6 +39,9 @@ func (b *ruleBuilder) convertCORS() {
 	in := specOf[securitySpec](e).CORS
 	e.Differs("spec.cors", "becomes a filter of each current rule; a preflight from another origin gets 403, and the backend's CORS headers are dropped")
 	e.Differs("spec.cors", "responses have Vary: Origin, error pages have CORS headers too, and a preflight gets * for a wildcard and a default maxAge of 5 s")
+	if slices.ContainsFunc(b.http.Matches, func(m gatewayv1.HTTPRouteMatch) bool { return m.Method != nil }) {
+		e.Differs("spec.cors", "a rule that matches a method also answers the preflights for that method, which Envoy Gateway routes as OPTIONS")
+	}
 	b.http.Filters = append(b.http.Filters, gatewayv1.HTTPRouteFilter{Type: gatewayv1.HTTPRouteFilterCORS, CORS: &gatewayv1.HTTPCORSFilter{
 		AllowOrigins:     wildcardSet(in.AllowOrigins),
 		AllowMethods:     wildcardSet(in.AllowMethods),
