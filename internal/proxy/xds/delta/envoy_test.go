@@ -30,6 +30,8 @@ type model struct {
 	withheld  []*discoveryv3.DeltaDiscoveryRequest // cluster requests, delayed while any cluster is warming
 	exempt    map[string]bool                      // scopes that run an older version than desired
 
+	portsTaken bool
+
 	asked   map[kind.Kind]bool
 	outbox  []*discoveryv3.DeltaDiscoveryRequest
 	problem error // first invariant violation
@@ -257,6 +259,11 @@ func (m *model) onListeners(r *discoveryv3.DeltaDiscoveryResponse) error {
 	for _, x := range r.GetResources() {
 		if bad(x) {
 			fmt.Fprintf(&refused, "%s: it is BAD\n", x.GetName())
+			continue
+		}
+		if m.portsTaken {
+			m.subscribe(kind.Scopes) // Envoy creates the filters before it binds the port.
+			fmt.Fprintf(&refused, "%s: cannot bind '127.0.0.1:80': Address already in use\n", x.GetName())
 			continue
 		}
 		m.claims[kind.Listeners][x.GetName()] = x.GetVersion()

@@ -41,3 +41,30 @@ func TestSocketIsClosedOnlyIfKeepaliveChanges(t *testing.T) {
 		})
 	}
 }
+
+func TestListenerGetsScopesAfterARestartedEnvoyCouldNotBindIt(t *testing.T) {
+	b, s := newFixture(t, 7), set{}
+	s.put(clusterRes(t, "c", "1"))
+	s.put(endpointsRes(t, "c", "1"))
+	s.put(scopeRes(t, "s", "c", "1"))
+	s.put(listenerRes(t, "l", "1"))
+	b.tracker.Update(b.diff(s, true))
+	b.connect()
+	b.settle()
+
+	b.envoy = newModel()
+	b.envoy.portsTaken = true
+	b.connect()
+	for len(b.tracker.rejected) == 0 { // The retry must precede the removal of the rejected listener.
+		moved := b.step()
+		if !moved {
+			t.Fatalf("Envoy rejected none of %q", b.sent)
+		}
+	}
+	b.envoy.portsTaken = false
+	b.tracker.Retry()
+	b.settle()
+	if len(b.envoy.listeners) != 1 || len(b.envoy.scopes) != 1 {
+		t.Errorf("Envoy has %d listeners and the scopes %v after %q", len(b.envoy.listeners), b.envoy.scopes, b.sent)
+	}
+}

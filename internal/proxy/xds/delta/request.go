@@ -144,31 +144,44 @@ func (b *Tracker) handleReply(s *state, t *batch, req *discoveryv3.DeltaDiscover
 	if s.kind == kind.Listeners {
 		b.listenerReplies++
 		b.scopesDue = len(t.items) > 0 && !b.kinds[kind.Scopes].subscribed && len(b.kinds[kind.Scopes].entries) > 0
-		before = s.scopeSubscriptions()
+		before = s.scopeSubscriptions(s.surelyHas)
 	}
 	var refused []resource.Rejection
 	if req.GetErrorDetail() != nil {
 		refused = b.handleNACK(s, t, strings.TrimSpace(req.GetErrorDetail().GetMessage()))
 	} else {
 		// Envoy ACKs scopes without validating them if no listener uses them.
-		validated := s.kind != kind.Scopes || len(b.kinds[kind.Listeners].scopeSubscriptions()) > 0
+		listeners := &b.kinds[kind.Listeners]
+		validated := s.kind != kind.Scopes || len(listeners.scopeSubscriptions(listeners.mayHave)) > 0
 		for _, i := range t.items {
 			b.accept(s, i, validated)
 		}
 		s.forget(t.removed)
 	}
 	if s.kind == kind.Listeners && t.scopesSubscribed {
-		b.resendScopes(before, s.scopeSubscriptions())
+		b.resendScopes(before, s.scopeSubscriptions(s.surelyHas))
 	}
 	return refused
 }
 
-// scopeSubscriptions returns the scope subscriptions of Envoy's current listeners.
-func (s *state) scopeSubscriptions() map[string]struct{} {
+// mayHave includes the resources of earlier streams, which a restarted Envoy has lost.
+func (s *state) mayHave(name string) bool {
+	_, sent := s.have[name]
+	return sent || s.surelyHas(name)
+}
+
+// surelyHas reports whether Envoy has reported or accepted a resource on this stream.
+func (s *state) surelyHas(name string) bool {
+	hash, sent := s.have[name]
+	_, claims := s.claimed[name]
+	return claims || sent && hash != unknown
+}
+
+// scopeSubscriptions returns the scope subscriptions of the selected listeners.
+func (s *state) scopeSubscriptions(selects func(name string) bool) map[string]struct{} {
 	out := map[string]struct{}{}
 	for n, e := range s.entries {
-		_, has := s.have[n]
-		if _, claims := s.claimed[n]; !has && !claims {
+		if !selects(n) {
 			continue
 		}
 		for _, u := range e.uses {
