@@ -1,6 +1,7 @@
 package direct
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"sync"
@@ -24,6 +25,7 @@ const (
 // skips Envoy and that it has ended, in either order. It is safe for concurrent use.
 type meter struct {
 	reader *sockdiag.ClosedReader
+	stop   context.CancelFunc
 	done   chan struct{}
 	totals traffic
 
@@ -37,6 +39,7 @@ func (t *Tracker) setMeter(on bool) {
 	switch m := t.meter.Load(); {
 	case m != nil && !on:
 		t.meter.Store(nil)
+		m.stop()
 		m.reader.Close()
 		<-m.done
 	case m == nil && on:
@@ -45,21 +48,25 @@ func (t *Tracker) setMeter(on bool) {
 			t.warnOfBytes(err)
 			return
 		}
-		m = &meter{reader: reader, done: make(chan struct{}), open: lru.New(maxMetered), closed: lru.New(maxMetered)}
+		ctx, stop := context.WithCancel(context.Background())
+		m = &meter{reader: reader, stop: stop, done: make(chan struct{}), open: lru.New(maxMetered), closed: lru.New(maxMetered)}
 		t.meter.Store(m)
-		go t.readClosed(m)
+		go t.readClosed(ctx, m)
 	}
 }
 
-// readClosed returns when the meter's reader is closed or fails.
-func (t *Tracker) readClosed(m *meter) {
+// readClosed returns when the meter is stopped or its reader fails.
+func (t *Tracker) readClosed(ctx context.Context, m *meter) {
 	defer close(m.done)
 	limit := rate.NewLimiter(maxClosedPerSecond, maxClosedPerSecond)
 	reserved := mesh.ReservedPorts()
 	for {
-		<-time.After(limit.Reserve().Delay()) // The delay is at most 0.1 ms.
+		err := limit.Wait(ctx)
+		if err != nil {
+			return
+		}
 		list, err := m.reader.Read()
-		if err != nil && t.meter.Load() == m {
+		if err != nil && ctx.Err() == nil {
 			t.warnOfBytes(err)
 		}
 		if err != nil && !errors.Is(err, syscall.ENOBUFS) {
