@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/policy"
@@ -123,8 +124,7 @@ func (a *analysis) attachment(k object.Key, p *gatewayv1.RouteParentStatus, c me
 		}
 	case onService && c.Reason == string(gatewayv1.RouteReasonNoMatchingParent): // the reason's code is about listeners
 		a.report(k, code.NoServicePort, path, "%s", c.Message)
-	case c.Reason == string(gatewayv1.RouteReasonNotAllowedByListeners) && !a.acceptsKind(k, &p.ParentRef):
-		c.Message = fmt.Sprintf("no selected listener accepts %ss; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener", k.Kind)
+	case c.Message == gateway.WrongKind(k.Kind).Message:
 		a.condition(k, path, c)
 	case c.Reason == string(gatewayv1.RouteReasonNotAllowedByListeners) && a.labelsUnknown(k, p):
 		a.reportAs(k, "AET2002", code.Info, path, "%s, unless the namespace's labels match a listener's selector; add the Namespace to the input to check", c.Message)
@@ -159,25 +159,6 @@ func (a *analysis) reportCauses(k object.Key, c metav1.Condition, aboutRules boo
 	if !found {
 		a.condition(k, "spec.rules", c)
 	}
-}
-
-// acceptsKind reports whether a parentRef selects a listener for the kind of a route.
-func (a *analysis) acceptsKind(k object.Key, ref *gatewayv1.ParentReference) bool {
-	parent, _ := route.ParentOf(k.Namespace, ref)
-	name := parent.Name
-	if set, is := a.objects[parent.Object(parent.Kind)].(*gatewayv1.ListenerSet); is {
-		name = key.Resolve(set.Namespace, set.Spec.ParentRef.Namespace, set.Spec.ParentRef.Name)
-	}
-	accepts := false
-	a.graph.Inspect(func(v routing.View) {
-		gw, _ := v.Gateway(name)
-		for _, l := range gw.Listeners {
-			section, port := gatewayv1.SectionName(l.Name), gatewayv1.PortNumber(l.Table.Port.Port)
-			selected := l.Parent() == parent && ptr.Deref(ref.SectionName, section) == section && ptr.Deref(ref.Port, port) == port
-			accepts = accepts || selected && slices.ContainsFunc(l.Kinds, func(own gatewayv1.RouteGroupKind) bool { return object.Kind(own.Kind) == k.Kind })
-		}
-	})
-	return accepts
 }
 
 // labelsUnknown reports whether the parent has a listener with a namespace selector while the route's

@@ -34,14 +34,18 @@ type Attachment struct {
 func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.ParentReference, labelsOf func(string) labels.Set, listenerFor func(key.Port, string) string) Attachment {
 	var a Attachment
 	var lost []key.Host
-	selected, allowed := false, false
+	var selected, carried, allowed bool
 	for _, s := range sections {
 		if ref.SectionName != nil && *ref.SectionName != "" && string(*ref.SectionName) != s.Name ||
 			ref.Port != nil && uint32(*ref.Port) != s.Table.Port.Port {
 			continue
 		}
 		selected = true
-		if !hasKind(s.Kinds, r.Kind) || !allows(s.From, s.Selector, parent.Namespace, r.Namespace, labelsOf) {
+		if !hasKind(s.Kinds, r.Kind) {
+			continue
+		}
+		carried = true
+		if !allows(s.From, s.Selector, parent.Namespace, r.Namespace, labelsOf) {
 			continue
 		}
 		allowed = true
@@ -68,6 +72,8 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "ListenerSet %s has no listener in effect; see its status", parent.Name)
 	case !selected:
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "%s %s has no listener that matches the parentRef's sectionName and port", parent.Kind, parent.Name)
+	case !carried:
+		a.Rejected = WrongKind(r.Kind)
 	case !allowed:
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners, "no listener allows %ss from namespace %s", r.Kind, r.Namespace)
 	case len(a.Sections) == 0:
@@ -84,6 +90,12 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 	slices.Sort(a.Isolated)
 	a.Isolated = slices.Compact(a.Isolated)
 	return a
+}
+
+// WrongKind returns the problem of a route whose kind no selected listener accepts.
+func WrongKind(kind object.Kind) condition.Problem {
+	return condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners,
+		"no selected listener accepts %ss; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener", kind)
 }
 
 // Allows reports whether the listener's allowedRoutes selects a namespace.

@@ -50,7 +50,7 @@ statuses:
         - "ResolvedRefs=True"
         - "config.aether.io/Endpoints=False NoEndpoints: Service shop/plain port 80 has no endpoints, so requests to it get 503: no EndpointSlice in its namespace has the label kubernetes.io/service-name=plain"
       "1 to web/grpc":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace shop"
+        - "Accepted=False NotAllowedByListeners: no selected listener accepts HTTPRoutes; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener"
         - "ResolvedRefs=True"
 worlds:
   SharedPool:

@@ -73,19 +73,19 @@ statuses:
         - "Accepted=True"
         - "ResolvedRefs=True"
       "1 to web/none":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
+        - "Accepted=False NotAllowedByListeners: no selected listener accepts HTTPRoutes; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener"
         - "ResolvedRefs=True"
       "2 to web/core":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
+        - "Accepted=False NotAllowedByListeners: no selected listener accepts HTTPRoutes; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener"
         - "ResolvedRefs=True"
       "3 to web/tcp":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
+        - "Accepted=False NotAllowedByListeners: no selected listener accepts HTTPRoutes; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener"
         - "ResolvedRefs=True"
       "4 to web/empty":
         - "Accepted=True"
         - "ResolvedRefs=True"
       "5 to web/both-bad":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
+        - "Accepted=False NotAllowedByListeners: no selected listener accepts HTTPRoutes; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener"
         - "ResolvedRefs=True"
       "6 to ListenerSet more":
         - "Accepted=True"

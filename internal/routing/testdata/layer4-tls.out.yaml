@@ -39,7 +39,7 @@ statuses:
   TCPRoute/shop/wrong-kind:
     parents:
       "0 to edge/pass":
-        - "Accepted=False NotAllowedByListeners: no listener allows TCPRoutes from namespace shop"
+        - "Accepted=False NotAllowedByListeners: no selected listener accepts TCPRoutes; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener"
         - "ResolvedRefs=True"
   TLSRoute/other/shadowed:
     parents:

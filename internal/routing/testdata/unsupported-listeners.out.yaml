@@ -84,7 +84,7 @@ statuses:
   HTTPRoute/infra/no-kinds:
     parents:
       "0 to web/no-kinds":
-        - "Accepted=False NotAllowedByListeners: no listener allows HTTPRoutes from namespace infra"
+        - "Accepted=False NotAllowedByListeners: no selected listener accepts HTTPRoutes; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener"
         - "ResolvedRefs=False BackendNotFound: Service infra/a does not exist"
 worlds:
   SharedPool:
