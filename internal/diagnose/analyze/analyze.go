@@ -217,6 +217,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lintSelectedPods(documents)
 	a.lintStored()
 	a.explainBackends()
+	a.lintUnreadyServices()
 	a.lintSuspectPorts()
 	return &Translation{
 		Findings: a.sorted(), Verdicts: append(a.controllerVerdicts(), a.verdicts("")...), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents,

@@ -95,6 +95,7 @@ var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
 	"AET2008":                routeOverQuota,
 	"AET3201":                anInvalidAccessPolicy,
 	code.SuspectPort:         aViewerWithAWrongTargetPort,
+	code.UnreadyService:      aMeshedServiceWithoutEndpoints,
 	code.Partial:             aViewerWithAWrongTargetPort,
 	code.AccessPruned:        aPrunedAllowRule,
 }

@@ -6,9 +6,11 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/diagnose/failure"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
@@ -116,6 +118,49 @@ func (a *analysis) fetchBackend(k object.Key) failure.Backend {
 	}
 	a.fetched[k] = true
 	return a.c.FetchBackend(key.NameOf(k))
+}
+
+// lintUnreadyServices reports the Services in the mesh that have no endpoint. Routes report their own backends.
+func (a *analysis) lintUnreadyServices() {
+	if !a.c.Live || a.c.Mesh != MeshEnabled {
+		return
+	}
+	served := a.served()
+	routed := map[object.Key]bool{}
+	for _, r := range a.refs {
+		_, isServed := served[r.From]
+		routed[r.To] = routed[r.To] || isServed && a.isKnownBackend(r)
+	}
+	endpoints := map[key.Name][]*discoveryv1.EndpointSlice{}
+	for _, d := range a.documents {
+		if s, is := d.Object.(*discoveryv1.EndpointSlice); is {
+			service := key.Name{Namespace: s.Namespace, Name: s.Labels[discoveryv1.LabelServiceName]}
+			endpoints[service] = append(endpoints[service], s)
+		}
+	}
+	for _, k := range a.keysOf(object.Service) {
+		s, _ := a.objects[k].(*corev1.Service)
+		own := endpoints[key.NameOf(k)] // Kubernetes keeps an empty slice for a Service without pods.
+		if s != nil && len(own) > 0 && !routed[k] && a.mayHaveMeshedPods(k.Namespace) {
+			a.lintUnreadyPorts(k, failure.Backend{Name: key.NameOf(k).String(), Service: s, Slices: own, Unread: map[object.Kind]string{object.Pod: ""}})
+		}
+	}
+}
+
+// lintUnreadyPorts reports the first port without an endpoint. It reads the pods only to explain that.
+func (a *analysis) lintUnreadyPorts(k object.Key, listed failure.Backend) {
+	for _, p := range listed.Service.Spec.Ports {
+		e, unready := listed.Unavailable(uint16(p.Port))
+		if !unready || !mesh.IsTCP(&p) {
+			continue
+		}
+		detailed, found := a.fetchBackend(k).Unavailable(uint16(p.Port))
+		if found {
+			e = detailed
+		}
+		a.add(a.documents[k], Finding{Code: code.UnreadyService, Severity: code.Warning, Message: fmt.Sprintf("calls to port %d are refused: %s", p.Port, e), Cause: &e})
+		return
+	}
 }
 
 // lintSuspectPorts reports the backends of Config.Namespace whose pods may not listen on the target port.

@@ -1,6 +1,8 @@
 package analyze_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -30,4 +32,23 @@ func aViewerWithAWrongTargetPort(t *testing.T) []analyze.Finding {
 		return failure.Backend{Name: n.String(), Service: documents[0].Object.(*corev1.Service), Pods: []*corev1.Pod{pod}}
 	}
 	return analyzed(t, c, documents)
+}
+
+func aMeshedServiceWithoutEndpoints(t *testing.T) []analyze.Finding {
+	const manifests = `---
+{apiVersion: v1, kind: Namespace, metadata: {name: default, labels: {aether.io/managed: "true"}}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: cart}, spec: {selector: {app: cart}, ports: [{port: 80}]}}
+---
+{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: cart, labels: {kubernetes.io/service-name: cart}},
+  addressType: IPv4, ports: [{port: 80}], endpoints: [{addresses: [192.0.2.1], conditions: {ready: false}}]}`
+	c := config(code.Cluster)
+	c.Mesh = analyze.MeshEnabled
+	for old, changed := range map[string]string{"ready: false": "ready: true", `managed: "true"`: `managed: "false"`} {
+		list := run(t, c, strings.Replace(manifests, old, changed, 1))
+		if slices.Contains(codes(list), code.UnreadyService) {
+			t.Errorf("with %s: %v", changed, list)
+		}
+	}
+	return run(t, c, manifests)
 }

@@ -6,6 +6,7 @@ const (
 	NoEndpoints     ID = "AET2106"
 	SuspectPort     ID = "AET2140"
 	Partial         ID = "AET2141"
+	UnreadyService  ID = "AET2142"
 	IngressBackend  ID = "AET2306"
 )
 
@@ -21,6 +22,12 @@ func namespaceChecks() []Code {
 			ID: Partial, Severity: Info, Title: "only one namespace can be read",
 			Meaning: "Your RBAC permissions cover only the namespace of -n. For references to other objects, the analysis relies on the status that the controller wrote, or assumes that they are valid. It cannot find conflicts with other namespaces, or expired certificates without access to Secrets.",
 			Fix:     "For a complete result, ask a cluster administrator to run the same command.",
+			Scope:   Cluster,
+		},
+		{
+			ID: UnreadyService, Severity: Warning, Title: "a Service in the mesh has no ready endpoint",
+			Meaning: "The node refuses calls to the Service before a proxy can count them, so it is unknown whether it has callers.",
+			Fix:     "Start or repair its pods, correct its selector, or delete the Service if nothing calls it.",
 			Scope:   Cluster,
 		},
 	}
