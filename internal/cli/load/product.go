@@ -21,7 +21,7 @@ func (in *Input) readProducts(ctx context.Context) error {
 		return err
 	}
 	in.Documents = append(in.Documents, others...)
-	in.readMeshSettings(ctx)
+	in.readProductSettings(ctx)
 	if slices.Contains(in.notInstalled, object.MeshConfig) && len(analyze.Products(in.Config, in.Documents)) > 0 {
 		in.withoutAether = true
 		for _, kind := range in.notInstalled {
@@ -31,11 +31,11 @@ func (in *Input) readProducts(ctx context.Context) error {
 	return nil
 }
 
-// readMeshSettings completes the ConfigMaps of Istio and Linkerd, of which the list has only the names.
-func (in *Input) readMeshSettings(ctx context.Context) {
+// readProductSettings completes the ConfigMaps of other products, of which the list has only the names.
+func (in *Input) readProductSettings(ctx context.Context) {
 	fetch := in.configMapFetcher(ctx)
 	for i, d := range in.Documents {
-		if !foreign.IsMeshSettings(d.Key) {
+		if !foreign.IsSettings(d.Key) {
 			continue
 		}
 		o, err := fetch(key.Name{Namespace: d.Key.Namespace, Name: d.Key.Name})

@@ -38,7 +38,7 @@ func Products(c Config, documents []Document) []foreign.Product {
 			found[productOfClass(class)] = true
 		case d.Key.Kind == object.Namespace && d.Object != nil:
 			annotated(d.Object.GetAnnotations())
-		case foreign.IsMeshSettings(d.Key):
+		case foreign.IsSettings(d.Key):
 			settings[d.Key] = d.Object
 		}
 	}

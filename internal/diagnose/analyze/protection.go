@@ -21,14 +21,7 @@ func (a *analysis) lintProtections(documents []Document) {
 	if len(products) == 0 {
 		return
 	}
-	for kind := range a.c.Unlisted {
-		if p := foreign.ProductOfKind(kind); p != "" {
-			a.findings = append(a.findings, Finding{
-				Code: code.ProtectionUnknown, Severity: code.Warning, Object: string(kind),
-				Message: "cannot be listed, so it is unknown whether Aether lacks an access check of " + p.Title(),
-			})
-		}
-	}
+	a.lintUnreadProtections()
 	in := a.protectionInput(documents)
 	var outcomes map[protection.Outcome][]object.Key
 	a.graph.Inspect(func(v routing.View) {
@@ -44,6 +37,26 @@ func (a *analysis) lintProtections(documents []Document) {
 	for o, targets := range outcomes {
 		if o.State != protection.Replaced || !incomplete[o.Check] {
 			a.add(a.documentOf(o.Origin, documents), protectionFinding(o, targets))
+		}
+	}
+}
+
+// lintUnreadProtections reports the places where another product may have access checks that the analysis cannot read.
+func (a *analysis) lintUnreadProtections() {
+	for kind := range a.c.Unlisted {
+		if p := foreign.ProductOfKind(kind); p != "" {
+			a.findings = append(a.findings, Finding{
+				Code: code.ProtectionUnknown, Severity: code.Warning, Object: string(kind),
+				Message: "cannot be listed, so it is unknown whether Aether lacks an access check of " + p.Title(),
+			})
+		}
+	}
+	origins := a.origins()
+	for _, k := range a.keysOf(object.ConfigMap) {
+		origin := foreign.Origin{Product: foreign.EnvoyGateway, Key: k}
+		if foreign.HasExtensionServer(k, a.objects[k]) && !origins[origin] {
+			a.report(k, code.ProtectionUnknown, "data", "Envoy Gateway's extension server may add access checks; review it, and annotate the new Gateway with %s=%s",
+				foreign.OriginAnnotation, origin)
 		}
 	}
 }
@@ -64,6 +77,11 @@ func protectionFinding(o protection.Outcome, targets []object.Key) Finding {
 	case protection.Pending:
 		f.Code = code.ProtectionPending
 		f.Message = fmt.Sprintf("%s would be lost for %s in Aether's mesh: %s", check, list, o.Why)
+	case protection.Unknown:
+		f.Code = code.ProtectionUnknown
+		f.Severity = code.Warning
+		f.Message = fmt.Sprintf("%s is lost if it protected %s before: %s; if it did not, annotate the route or its Gateway with %s=%s",
+			check, list, o.Why, foreign.OriginAnnotation, o.Origin)
 	case protection.Replaced:
 		f.Code = code.ProtectionReplaced
 		f.Message = fmt.Sprintf("%s has a replacement for %s; their credentials, addresses and rules were not compared", check, list)

@@ -179,3 +179,28 @@ func TestWrongRouteKindIsNotBlamedOnTheNamespace(t *testing.T) {
 		t.Errorf("got %v", list)
 	}
 }
+
+func TestChecksThatTheInputLeavesOpenAreUnknown(t *testing.T) {
+	const origin = "envoy-gateway:SecurityPolicy/default/p"
+	password := document(envoyGatewayAPI, "SecurityPolicy", "p", targeting("Gateway", "old")+"basicAuth: {users: {name: u}}")
+	moved := shopRouteOn("{name: new}")
+	settings := func(text string) string {
+		return "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: envoy-gateway-config}, data: {envoy-gateway.yaml: '" + text + "'}}\n"
+	}
+	for name, c := range map[string]struct {
+		manifests string
+		unknown   bool
+	}{
+		"replaced parent":     {password + moved, true},
+		"extension server":    {moved + settings("extensionManager: {service: {}}"), true},
+		"no extension server": {moved + settings("provider: {type: Kubernetes}"), false},
+		"both parents":        {password + shopRouteOn("{name: old}, {name: new}"), false},
+		"reviewed route":      {password + replacing(origin, moved), false},
+		"same check":          {password + moved + document(aetherAPI, "AuthPolicy", "a", targeting("Gateway", "new")+"basic: {secretRef: {name: u}}"), false},
+	} {
+		list := run(t, config(code.Anywhere), oldGateway()+document(gatewayAPI, "Gateway", "new", "gatewayClassName: coxswain, "+twoListeners)+c.manifests)
+		if slices.Contains(codes(list), code.ProtectionUnknown) != c.unknown {
+			t.Errorf("%s: got %v", name, list)
+		}
+	}
+}

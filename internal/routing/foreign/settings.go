@@ -14,8 +14,29 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-// IsMeshSettings reports whether an object has the name of a ConfigMap with the settings of Istio or Linkerd.
-func IsMeshSettings(k object.Key) bool { return isIstioSettings(k) || isLinkerdSettings(k) }
+// IsSettings reports whether an object has the name of a ConfigMap with the settings of a product.
+func IsSettings(k object.Key) bool {
+	return isEnvoyGatewaySettings(k) || isIstioSettings(k) || isLinkerdSettings(k)
+}
+
+func isEnvoyGatewaySettings(k object.Key) bool {
+	return k.Kind == object.ConfigMap && k.Name == "envoy-gateway-config"
+}
+
+// HasExtensionServer reports whether an object holds settings of Envoy Gateway that let another program change
+// Envoy's configuration, or that are malformed.
+func HasExtensionServer(k object.Key, o object.Object) bool {
+	settings, is := o.(*corev1.ConfigMap)
+	if !is || !isEnvoyGatewaySettings(k) {
+		return false
+	}
+	var config struct {
+		ExtensionManager  map[string]json.RawMessage
+		ExtensionManagers []json.RawMessage
+	}
+	err := yaml.Unmarshal([]byte(settings.Data["envoy-gateway.yaml"]), &config)
+	return err != nil || len(config.ExtensionManager)+len(config.ExtensionManagers) > 0
+}
 
 func isLinkerdSettings(k object.Key) bool {
 	return k.Kind == object.ConfigMap && k.Name == "linkerd-config"
@@ -38,8 +59,8 @@ type IstioMesh struct {
 	Err           error           // Err is set if the settings are malformed.
 }
 
-// ReadIstioMesh finds Istio's settings in a ConfigMap or in the object of an operator. Of several revisions, it
-// returns the first that is malformed or restricts egress, and otherwise the first.
+// ReadIstioMesh finds Istio's settings in a ConfigMap or in the object of an operator. It
+// returns the first revision that is malformed or restricts egress, and otherwise the first.
 func ReadIstioMesh(objects map[object.Key]object.Object, others []*Object) IstioMesh {
 	const defaultRoot = "istio-system"
 	var all []IstioMesh

@@ -22,9 +22,9 @@ func migrations() []Code {
 			Fix:     "Convert the original again whenever it changes. Delete it once its product no longer serves the traffic.",
 		},
 		{
-			ID: ProtectionUnknown, Severity: Warning, Title: "the policies of another gateway or mesh cannot be read",
-			Meaning: "The cluster has a kind of Envoy Gateway, Istio or Linkerd that cannot be listed. Its objects may protect something that Aether serves.",
-			Fix:     "Run the command with permission to list that kind in all namespaces.",
+			ID: ProtectionUnknown, Severity: Warning, Title: "it is unknown whether an access check of another product is lost",
+			Meaning: "A kind of Envoy Gateway, Istio or Linkerd cannot be listed, or Envoy Gateway has an extension server. A route also gets this warning if it may have come from a protected listener for many hostnames.",
+			Fix:     "Run the command with permission to list that kind in all namespaces. Otherwise add the missing check, or the annotation that the message names.",
 		},
 		{
 			ID: GatewayClassAssumed, Severity: Info, Title: "a GatewayClass of Envoy Gateway or Istio is analyzed as Aether's",

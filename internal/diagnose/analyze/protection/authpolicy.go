@@ -119,12 +119,16 @@ func (f *finder) needsReplacement(c Check) routeCheck {
 // needsReview is like needsReplacement, but also accepts the annotation on the route or its Gateway.
 func (f *finder) needsReview(c Check) routeCheck {
 	return routeCheck{c, func(s site) string {
-		reviewed := slices.ContainsFunc(s.targets(s.route, ""), func(t target) bool { return c.Origin.ReplacedBy(f.Objects[t.Object]) })
-		if reviewed || f.needsReplacement(c).missing(s) == "" {
+		if f.isReviewed(c, s) || f.needsReplacement(c).missing(s) == "" {
 			return ""
 		}
 		return "no AuthPolicy, route or Gateway has " + annotationFor(c)
 	}}
+}
+
+// isReviewed reports whether the route or its Gateway has the annotation for a check.
+func (f *finder) isReviewed(c Check, s site) bool {
+	return slices.ContainsFunc(s.targets(s.route, ""), func(t target) bool { return c.Origin.ReplacedBy(f.Objects[t.Object]) })
 }
 
 func annotationFor(c Check) string {

@@ -181,3 +181,11 @@ func (s site) closest(list []listener) []listener {
 func (f *finder) listenersForHosts(hosts []string) []listener {
 	return filter(f.unserved, func(l listener) bool { return !hostname.IsWildcard(l.host()) && slices.Contains(hosts, l.host()) })
 }
+
+// possiblePredecessors returns the listeners of other controllers that would accept the route. It may have come from
+// one of them, or be new.
+func (f *finder) possiblePredecessors(s site) []listener {
+	return s.closest(filter(f.unserved, func(l listener) bool {
+		return overlaps(s.hosts, l.host()) && carries(l.Protocol, s.route.Kind) && f.mayAllow(l, s.route.Namespace)
+	}))
+}

@@ -62,6 +62,7 @@ const (
 	Replaced State = iota
 	Lost
 	Pending // The check will be lost when a namespace joins the mesh.
+	Unknown // The input does not show whether the targets had the check.
 )
 
 // Outcome is the state of a check for some of its targets.

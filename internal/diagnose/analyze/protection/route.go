@@ -73,11 +73,28 @@ func (f *finder) checkRoutes() {
 }
 
 func (f *finder) checkSite(s site, reported object.Key) {
-	for _, old := range f.predecessors(s) {
-		for _, c := range slices.Concat(old.checks, f.attachedChecks(s, old), f.istioRouteChecks(s, old)) {
-			f.record(c.Check, reported, Lost, c.missing(s))
+	known := f.predecessors(s)
+	for _, c := range f.formerChecks(s, known) {
+		f.record(c.Check, reported, Lost, c.missing(s))
+	}
+	if !f.Served[s.route] || slices.ContainsFunc(known, func(l listener) bool { return l.gateway != s.gateway }) || f.Classes[s.class] != "" {
+		return
+	}
+	for _, c := range f.formerChecks(s, f.possiblePredecessors(s)) {
+		why := c.missing(s)
+		isLost := slices.Contains(f.outcomes[Outcome{c.Check, Lost, why}], reported)
+		if why != "" && !isLost && !f.isReviewed(c.Check, s) {
+			f.record(c.Check, reported, Unknown, why)
 		}
 	}
+}
+
+// formerChecks returns the checks that the requests of a site pass on the listeners of other products.
+func (f *finder) formerChecks(s site, listeners []listener) (list []routeCheck) {
+	for _, old := range listeners {
+		list = slices.Concat(list, old.checks, f.attachedChecks(s, old), f.istioRouteChecks(s, old))
+	}
+	return list
 }
 
 // checkUnknownRoutes checks the routes that partial input lacks: those of a Gateway that has none, and those that a
