@@ -155,7 +155,7 @@ func printMigration(out, stderr io.Writer, result migrate.Result) error {
 		}
 	}
 	if n := result.Errors(); n > 0 {
-		return checkError{fmt.Errorf("the result has %s; resolve them before you apply it", printer.Plural(n, "error"))}
+		return checkError{fmt.Errorf("the result has %s to resolve before you apply it", printer.Plural(n, "error"))}
 	}
 	return nil
 }

@@ -53,6 +53,7 @@ func TestMigrateResolvesTheErrorsOfAnalyze(t *testing.T) {
 func TestMigrateRejectsBadProducts(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--from kuma":                  `invalid --from "kuma"`,
+		"-n shpo":                      `found no namespace "shpo"`,
 		"--from linkerd":               "found no object of Linkerd",
 		"--from linkerd --ingress a/b": "--ingress applies only to Ingresses",
 	} {
@@ -84,5 +85,26 @@ func TestMigrateProductFromCluster(t *testing.T) {
 	out, status, err = execute(t, "", "migrate", "-A", "--kubeconfig", apiServer(t, lists))
 	if status != 1 || !strings.Contains(out, "Server.policy.linkerd.io are unknown") {
 		t.Errorf("with a forbidden list, exit status %d: %v\n%s", status, err, out)
+	}
+}
+
+func TestMigrateConsidersEarlierResults(t *testing.T) {
+	const (
+		original = "---\n{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: p, namespace: %s}, spec: {}}\n"
+		moved    = `---
+{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {aether.io/managed: "true"}}}
+---
+{apiVersion: config.aether.io/v1, kind: AccessPolicy, spec: {podSelector: {}},
+  metadata: {name: p, namespace: shop, annotations: {config.aether.io/migrated-from: "istio:AuthorizationPolicy/shop/p"}}}
+`
+	)
+	next := moved + fmt.Sprintf(original, "blog")
+	out, status, _ := execute(t, next+fmt.Sprintf(original, "shop"), "migrate", "-n", "blog", "-")
+	if status != 0 || strings.Contains(out, "/shop/") {
+		t.Errorf("for the second namespace, exit status %d:\n%s", status, out)
+	}
+	out, _, _ = execute(t, next, "migrate", "-")
+	if !strings.Contains(out, "warning: AccessPolicy/shop/p stays in effect") {
+		t.Errorf("after the original's deletion:\n%s", out)
 	}
 }

@@ -216,6 +216,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lintContainerPorts(documents)
 	a.lintSelectedPods(documents)
 	a.lintStored()
+	a.deferConverted()
 	a.explainBackends()
 	a.lintUnreadyServices()
 	a.lintSuspectPorts()

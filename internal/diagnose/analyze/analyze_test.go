@@ -96,6 +96,7 @@ var triggers = map[code.ID]func(*testing.T) []analyze.Finding{
 	"AET3201":                anInvalidAccessPolicy,
 	code.SuspectPort:         aViewerWithAWrongTargetPort,
 	code.UnreadyService:      aMeshedServiceWithoutEndpoints,
+	code.AwaitsMesh:          aPolicyThatAwaitsItsNamespace,
 	code.Partial:             aViewerWithAWrongTargetPort,
 	code.AccessPruned:        aPrunedAllowRule,
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
@@ -67,6 +68,41 @@ func linkerdAnnotations(all map[string]string) (own map[string]string) {
 		}
 	}
 	return own
+}
+
+// otherMeshOf returns the mesh that a namespace outside Aether's mesh is marked for, or "".
+func (a *analysis) otherMeshOf(namespace string) foreign.Product {
+	if !a.outsideMesh(namespace) {
+		return ""
+	}
+	o := a.objects[object.Key{Kind: object.Namespace, Name: namespace}]
+	own := labels.Set(o.GetLabels())
+	switch {
+	case own["istio-injection"] == "enabled", !own.Has("istio-injection") && own.Has("istio.io/rev"), own["istio.io/dataplane-mode"] == "ambient":
+		return foreign.Istio
+	case o.GetAnnotations()["linkerd.io/inject"] == "enabled":
+		return foreign.Linkerd
+	}
+	return ""
+}
+
+// deferConverted rewrites the findings that ask for a namespace to join the mesh, while the other mesh still enforces
+// the originals. Following their advice would put pods in both meshes.
+func (a *analysis) deferConverted() {
+	for i := range a.findings {
+		f := &a.findings[i]
+		k, _ := object.ParseKey(f.Object) // No object has the zero key.
+		if a.objects[k] == nil || !strings.Contains(f.Message, "is not in the mesh") {
+			continue
+		}
+		namespace := cmp.Or(k.Namespace, k.Name)
+		other := a.otherMeshOf(namespace)
+		if other != "" && slices.ContainsFunc(foreign.Origins(a.objects[k]), func(o foreign.Origin) bool { return o.Product == other }) {
+			f.Code = code.AwaitsMesh
+			f.Severity = code.Info
+			f.Message = "has no effect until namespace " + namespace + " moves from " + other.Title() + " to Aether's mesh"
+		}
+	}
 }
 
 // Namespaces returns the sorted names of the Namespaces among the documents, and of the namespaces of the others.

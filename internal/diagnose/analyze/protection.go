@@ -73,7 +73,7 @@ func protectionFinding(o protection.Outcome, targets []object.Key) Finding {
 	switch o.State {
 	case protection.Lost:
 		f.Code, f.Severity, f.Affects = code.ProtectionLost, code.Error, names
-		f.Message = fmt.Sprintf("%s has no equivalent in Aether for %s: %s", check, list, o.Why)
+		f.Message = fmt.Sprintf("%s has no replacement for %s: %s", check, list, o.Why)
 	case protection.Pending:
 		f.Code = code.ProtectionPending
 		f.Message = fmt.Sprintf("%s would be lost for %s in Aether's mesh: %s", check, list, o.Why)

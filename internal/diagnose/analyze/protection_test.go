@@ -61,7 +61,7 @@ func TestAccessChecksAtGatewaysNeedAnEquivalent(t *testing.T) {
 	onOld := security("p", old+password)
 	addresses := security("p", old+"authorization: {rules: [{action: Allow, principal: {clientCIDRs: [192.0.2.0/24]}}]}")
 	for name, c := range map[string]struct{ manifests, lost string }{
-		"other parent":            {onOld, "password check has no equivalent in Aether for HTTPRoute/default/shop"},
+		"other parent":            {onOld, "password check has no replacement for HTTPRoute/default/shop"},
 		"listener":                {security("p", targeting("Gateway", "old/https")+password), "password"},
 		"selector":                {security("p", "targetSelectors: [{kind: HTTPRoute, matchLabels: {owner: shop}}], "+password), "password"},
 		"rule":                    {security("p", rule+password) + auth("a", targeting("HTTPRoute", "shop/rest")+basic), "password"},
@@ -203,4 +203,16 @@ func TestChecksThatTheInputLeavesOpenAreUnknown(t *testing.T) {
 			t.Errorf("%s: got %v", name, list)
 		}
 	}
+}
+
+func aPolicyThatAwaitsItsNamespace(t *testing.T) []analyze.Finding {
+	t.Helper()
+	policy := replacing("istio:AuthorizationPolicy/default/p", document(aetherAPI, "AccessPolicy", "a", "podSelector: {}"))
+	namespace := document("v1", "Namespace", "default", "")
+	unprotected := run(t, config(code.Anywhere), policy+namespace)
+	waiting := run(t, config(code.Anywhere), policy+withMetadata(namespace, "labels: {istio-injection: enabled}"))
+	if !slices.Contains(codes(unprotected), code.AccessNoEffect) || slices.Contains(codes(waiting), code.AccessNoEffect) {
+		t.Errorf("in no mesh: %v\nin Istio: %v", unprotected, waiting)
+	}
+	return waiting
 }

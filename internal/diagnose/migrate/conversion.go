@@ -29,7 +29,7 @@ type Conversion struct {
 	product   foreign.Product // The converter of this product is running.
 	documents []analyze.Document
 	inputs    map[object.Key]*analyze.Document
-	earlier   []object.Key
+	earlier   []analyze.Document
 	general   Section
 	subjects  []*Subject
 	index     map[subjectKey]*Subject
@@ -51,7 +51,11 @@ func Convert(config Config, documents []analyze.Document, converters Converters)
 	}
 	c.setDocuments(documents, converters)
 	c.read(converters)
+	if config.Namespace != "" && !slices.Contains(c.Namespaces(), config.Namespace) {
+		return nil, fmt.Errorf("found no namespace %q to convert", config.Namespace)
+	}
 	c.noteUnlisted(converters)
+	c.noteOrphans(converters)
 	for _, product := range key.Sorted(converters, cmp.Compare) {
 		c.product = product
 		converters[product](c)
@@ -86,9 +90,21 @@ func (c *Conversion) setDocuments(documents []analyze.Document, converters Conve
 	repeated := func(o foreign.Origin) bool { return converters[o.Product] != nil && exists[o.Key] }
 	for _, d := range documents {
 		if isCreated(d.Object) && slices.ContainsFunc(foreign.Origins(d.Object), repeated) {
-			c.earlier = append(c.earlier, d.Key)
+			c.earlier = append(c.earlier, d)
 		} else {
 			c.documents = append(c.documents, d)
+		}
+	}
+}
+
+// noteOrphans reports the policies and routes whose originals are gone. A deletion can end a move, or revoke access.
+func (c *Conversion) noteOrphans(converters Converters) {
+	converted := func(o foreign.Origin) bool { return converters[o.Product] != nil }
+	for _, d := range c.documents {
+		kind, _ := routing.Describe(d.Key.Kind)
+		grants := kind.IsRoute() || denialOf(d.Object) != nil
+		if grants && c.Config.inNamespace(d.Key) && isCreated(d.Object) && slices.ContainsFunc(foreign.Origins(d.Object), converted) {
+			c.Note(Warning, "%s stays in effect, although its original is gone; delete it if you meant to revoke it, or else remove its annotation %s", d.Key, Annotation)
 		}
 	}
 }

@@ -42,6 +42,11 @@ func (c *Conversion) analyze(converters Converters, outputs []*output) ([]analyz
 			all[k] = *d
 		}
 	}
+	for _, d := range c.earlier {
+		if !c.Config.inNamespace(d.Key) { // This run does not replace it.
+			all[d.Key] = d
+		}
+	}
 	if err := c.apply(all, outputs); err != nil {
 		return nil, err
 	}

@@ -97,9 +97,9 @@ func (c *Conversion) noteNextSteps(printed []*output) {
 	if len(outside) > 0 && c.Config.Analysis.Mesh == analyze.MeshDisabled {
 		c.Note(Error, "the policies for pods have no effect, because the mesh is disabled; set the Helm value mesh.enabled")
 	}
-	for _, k := range c.earlier {
-		if c.byKey[k] == nil && c.Config.inNamespace(k) {
-			c.Note(Warning, "%s comes from an earlier conversion and is not part of this result; delete it after you apply the result", k)
+	for _, d := range c.earlier {
+		if c.byKey[d.Key] == nil && c.Config.inNamespace(d.Key) {
+			c.Note(Warning, "%s comes from an earlier conversion and is not part of this result; delete it after you apply the result", d.Key)
 		}
 	}
 }

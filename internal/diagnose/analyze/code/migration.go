@@ -7,6 +7,7 @@ const (
 	ProtectionUnknown   ID = "AET0022"
 	GatewayClassAssumed ID = "AET0023"
 	ProtectionPending   ID = "AET0024"
+	AwaitsMesh          ID = "AET0025"
 )
 
 func migrations() []Code {
@@ -35,6 +36,11 @@ func migrations() []Code {
 			ID: ProtectionPending, Severity: Info, Title: "an access check would be lost if its namespace joined the mesh",
 			Meaning: "A policy of Istio or Linkerd protects pods whose namespace is not labeled for Aether's mesh. With that label, the finding becomes the error AET0020.",
 			Fix:     "Convert the policy with aetherctl migrate, and apply the result before you label the namespace.",
+		},
+		{
+			ID: AwaitsMesh, Severity: Info, Title: "a converted object waits for its namespace to join the mesh",
+			Meaning: "The namespace still has the label or annotation of Istio or Linkerd. Once it is in neither mesh, the object is reported as having no effect.",
+			Fix:     "Take the namespace out of the other mesh, and then label it aether.io/managed=true.",
 		},
 	}
 }

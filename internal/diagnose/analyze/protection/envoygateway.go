@@ -122,7 +122,7 @@ func (f *finder) authorizationChecks(o *foreign.Object, a authorization) (list [
 		for condition := range r.Principal {
 			switch {
 			case condition == "clientCIDRs":
-				list = append(list, f.needsSetting(checkOf(o, authorizationPath, "address check"), "a clientIP that is as strict", func(p *configv1.AuthPolicy) bool {
+				list = append(list, f.needsSetting(checkOf(o, authorizationPath, "address check"), "a restrictive clientIP", func(p *configv1.AuthPolicy) bool {
 					return p.Spec.ClientIP != nil && (o.Origin().ReplacedBy(p) || limitsAddresses(p.Spec.ClientIP, open))
 				}))
 			case condition == "jwt" && r.Action == "Allow":
