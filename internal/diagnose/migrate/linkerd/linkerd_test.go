@@ -116,7 +116,10 @@ func TestConvertedPoliciesDecideLikeLinkerd(t *testing.T) {
 		"missing Server":         {unsupported: true, manifests: forWeb, denied: "job 80"},
 		"unknown default":        {unsupported: true, namespace: byDefault + "Deny", denied: "web 80"},
 		"profile with a timeout": {unsupported: true, manifests: manifest("ServiceProfile", "cart", "routes: [{timeout: 1s}]"), prints: "spec.routes[0].timeout"},
-		"unknown kind":           {unsupported: true, manifests: manifest("HTTPLocalRateLimitPolicy", "a", ""), allowed: "web 80"},
+		"route with retries": {prints: "retry.linkerd.io/http: is not converted", manifests: `---
+{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: r, namespace: shop, annotations: {retry.linkerd.io/http: 5xx}}, spec: {}}
+`},
+		"unknown kind": {unsupported: true, manifests: manifest("HTTPLocalRateLimitPolicy", "a", ""), allowed: "web 80"},
 		"wider policy in Aether": {
 			unsupported: true, denied: "job 80", prints: "AET0020",
 			manifests: port + "---\n{apiVersion: config.aether.io/v1, kind: AccessPolicy, metadata: {name: cart, namespace: shop}, spec: {podSelector: {}, allow: [{from: [{namespace: '*'}]}]}}\n",

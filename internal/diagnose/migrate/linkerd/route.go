@@ -53,10 +53,14 @@ func (c *converter) readRoutes() {
 		for _, r := range o.Spec.Rules {
 			spec.Rules = append(spec.Rules, routeRule{Matches: r.Matches, Filters: r.Filters})
 		}
-		c.addRoute(c.native(object.HTTPRoute, o), gatewayv1.GroupName, spec, true)
+		s := c.native(object.HTTPRoute, o)
+		noteAnnotations(s, o.Annotations, nil)
+		c.addRoute(s, gatewayv1.GroupName, spec, true)
 	}
 	for _, o := range migrate.All[*gatewayv1.GRPCRoute](c.Conversion) {
-		c.addRoute(c.native(object.GRPCRoute, o), gatewayv1.GroupName, routeSpec{ParentRefs: o.Spec.ParentRefs}, false)
+		s := c.native(object.GRPCRoute, o)
+		noteAnnotations(s, o.Annotations, nil)
+		c.addRoute(s, gatewayv1.GroupName, routeSpec{ParentRefs: o.Spec.ParentRefs}, false)
 	}
 }
 
