@@ -42,6 +42,11 @@ func (x *exchange) isPreflight() bool {
 	return x.method == "OPTIONS" && x.headers["Origin"] != "" && x.headers["Access-Control-Request-Method"] != ""
 }
 
+// answersUnroutedPreflight reports whether Aether itself answers a preflight for which Envoy Gateway has no rule.
+func (x *exchange) answersUnroutedPreflight() bool {
+	return x.isPreflight() && x.want["status"] == "404" && !x.got.reachedBackend()
+}
+
 // mismatches lists the observations that differ.
 func (x *exchange) mismatches() (out []string) {
 	all := maps.Clone(x.want)
@@ -120,6 +125,11 @@ var objectDifferences = []difference{
 	{"a preflight from another origin gets 403", func(x *exchange) {
 		if x.isPreflight() && x.want["client Access-Control-Allow-Origin"] == "" {
 			x.acceptOwnResponse("403")
+		}
+	}},
+	{"also answers the preflights for that method", func(x *exchange) {
+		if x.answersUnroutedPreflight() {
+			x.acceptOwnResponse("200", "204")
 		}
 	}},
 	{"a page keeps the other headers", func(x *exchange) {

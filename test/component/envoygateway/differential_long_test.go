@@ -73,7 +73,7 @@ func (r *rig) compare(t *testing.T, q request) verdict {
 		q.path = decision["client Location"]
 		decision = r.send(t.Context(), q, 0)
 	}
-	if decision.refused() && !x.got.refused() {
+	if decision.refused() && !x.got.refused() && !x.answersUnroutedPreflight() {
 		return verdict{faults: []string{"Aether admits a request that Envoy Gateway refuses: " + decision["status"]}}
 	}
 	return r.explain(x)
