@@ -19,6 +19,7 @@ const (
 	KindEgressPolicy      = "EgressPolicy"
 	KindAuthPolicy        = "AuthPolicy"
 	KindTrafficPolicy     = "TrafficPolicy"
+	KindInspectionPolicy  = "InspectionPolicy"
 	KindIngressParameters = "IngressParameters"
 )
 
@@ -40,6 +41,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&AccessPolicy{}, &AccessPolicyList{},
 		&EgressPolicy{}, &EgressPolicyList{},
 		&AuthPolicy{}, &AuthPolicyList{},
+		&InspectionPolicy{}, &InspectionPolicyList{},
 		&trafficv1.TrafficPolicy{}, &trafficv1.TrafficPolicyList{},
 	)
 	metav1.AddToGroupVersion(s, GroupVersion())

@@ -476,7 +476,8 @@ spec:
                 type: object
               rateLimits:
                 description: Limits on the request rate. A request that exceeds any
-                  of them gets 429. Each proxy counts separately.
+                  of them gets 429. Each proxy counts separately, unless a limit is
+                  shared.
                 items:
                   description: RateLimit is a token bucket that refills continuously.
                   properties:
@@ -506,12 +507,18 @@ spec:
                       format: int32
                       minimum: 1
                       type: integer
+                    shared:
+                      description: |-
+                        Whether all proxies of a Gateway share one count, in the installation's Valkey or Redis. While that store is
+                        missing or unavailable, each proxy counts separately. Default false.
+                      type: boolean
                     unit:
                       description: Unit of time.
                       enum:
                       - Second
                       - Minute
                       - Hour
+                      - Day
                       type: string
                   required:
                   - requests

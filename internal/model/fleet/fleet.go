@@ -83,6 +83,9 @@ const CheckCaptureSets = "captureSets"
 // CheckSPIRE names the Check that reports whether an agent or a proxy gets certificates from SPIRE.
 const CheckSPIRE = "spire"
 
+// CheckRateLimitStore is the check of a proxy that has shared rate limits. It fails while the proxy counts them alone.
+const CheckRateLimitStore = "rateLimitStore"
+
 // Reasons why a proxy is lagging.
 const (
 	LagNotConnected = "Disconnected"

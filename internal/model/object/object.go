@@ -37,6 +37,7 @@ const (
 	AccessPolicy      Kind = "AccessPolicy"
 	EgressPolicy      Kind = "EgressPolicy"
 	AuthPolicy        Kind = "AuthPolicy"
+	InspectionPolicy  Kind = "InspectionPolicy"
 	Ingress           Kind = "Ingress"
 	IngressClass      Kind = "IngressClass"
 	IngressParameters Kind = "IngressParameters"

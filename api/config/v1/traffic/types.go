@@ -68,7 +68,7 @@ type TrafficPolicySpec struct {
 	// +optional
 	Compression *Compression `json:"compression,omitempty"`
 
-	// Limits on the request rate. A request that exceeds any of them gets 429. Each proxy counts separately.
+	// Limits on the request rate. A request that exceeds any of them gets 429. Each proxy counts separately, unless a limit is shared.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4
@@ -233,11 +233,16 @@ type RateLimit struct {
 	// Name of the header. Requests without it share one limit.
 	// +optional
 	Header *KeyName `json:"header,omitempty"`
+
+	// Whether all proxies of a Gateway share one count, in the installation's Valkey or Redis. While that store is
+	// missing or unavailable, each proxy counts separately. Default false.
+	// +optional
+	Shared bool `json:"shared,omitempty"`
 }
 
 // RateLimitUnit is the period of a rate limit.
 //
-// +kubebuilder:validation:Enum=Second;Minute;Hour
+// +kubebuilder:validation:Enum=Second;Minute;Hour;Day
 type RateLimitUnit string
 
 // The values of RateLimitUnit.
@@ -245,6 +250,7 @@ const (
 	RateLimitSecond RateLimitUnit = "Second"
 	RateLimitMinute RateLimitUnit = "Minute"
 	RateLimitHour   RateLimitUnit = "Hour"
+	RateLimitDay    RateLimitUnit = "Day"
 )
 
 // RateLimitKey selects the requests that share a rate limit.

@@ -185,9 +185,10 @@ type Pattern struct {
 
 // Policies holds the policies of a rule, without their targets. They are immutable, and rules may share them.
 type Policies struct {
-	Owner   key.Name // the Ingress whose settings these are; its namespace has the Secrets
-	Auth    *configv1.AuthPolicySpec
-	Traffic *trafficv1.TrafficPolicySpec
+	Owner    key.Name // the Ingress whose settings these are; its namespace has the Secrets
+	Auth     *configv1.AuthPolicySpec
+	Firewall *configv1.Firewall
+	Traffic  *trafficv1.TrafficPolicySpec
 	// Variant distinguishes the external checks that one Ingress has on different hosts.
 	Variant string
 	// AnswersFirst lets a redirect or an empty response skip an inherited external check. See [routepolicy.Site].
