@@ -24,6 +24,7 @@ import (
 	"aether.io/aether/internal/routing/route/udproute"
 	"aether.io/aether/internal/routing/routepolicy"
 	"aether.io/aether/internal/routing/routepolicy/authpolicy"
+	"aether.io/aether/internal/routing/routepolicy/inspectionpolicy"
 	"aether.io/aether/internal/routing/routepolicy/trafficpolicy"
 )
 
@@ -50,6 +51,7 @@ func RoutePolicyKinds() routepolicy.Kinds {
 	return routepolicy.Kinds{
 		authpolicy.Kind(),
 		trafficpolicy.Kind(),
+		inspectionpolicy.Kind(),
 	}
 }
 

@@ -11,6 +11,6 @@ rules:
     resources: [gatewayclasses, gateways, listenersets, referencegrants, backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies, authpolicies, egresspolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
+    resources: [accesspolicies, authpolicies, egresspolicies, inspectionpolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
     verbs: [get, list, watch]
 {{- end }}

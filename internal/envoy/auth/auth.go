@@ -91,6 +91,18 @@ func (p Policy) addressFilters() (filters []wire.Message) {
 	return filters
 }
 
+// SetHeaders returns the names of the request headers in which the policy describes the client to a backend.
+func (p Policy) SetHeaders() []string {
+	names := p.identityHeaders()
+	if p.External != nil {
+		names = append(names, p.External.MutableHeaders()...)
+	}
+	if p.Login != nil && p.Login.ForwardAccessToken {
+		names = append(names, Authorization)
+	}
+	return names
+}
+
 // identityHeaders returns the sorted names of the headers that only the policy may set.
 func (p Policy) identityHeaders() (names []string) {
 	if p.Basic != nil && p.Basic.UserHeader != "" {

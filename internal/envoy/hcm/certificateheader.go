@@ -72,3 +72,15 @@ func (c Config) setCertificateHeaders() []*mutationv3.HeaderMutation {
 	}
 	return list
 }
+
+// IdentityHeaders returns the configured names of the headers with a client's certificate and address.
+func (s Settings) IdentityHeaders() []string {
+	var names []string
+	for _, h := range s.CertificateHeaders {
+		names = append(names, h.Name)
+	}
+	if s.Proxies.Header != "" {
+		names = append(names, s.Proxies.Header)
+	}
+	return names
+}

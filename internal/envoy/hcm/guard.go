@@ -43,6 +43,6 @@ func gatewayReplies() *hcmv3.LocalReplyConfig {
 		Filter:     headerMatches(":method", lowerCaseMethod),
 		StatusCode: wrapperspb.UInt32(400),
 		Body:       wire.Text("The method must be in upper case."),
-	})
+	}, dropForbiddenBody())
 	return replies
 }

@@ -8,6 +8,7 @@ import (
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/stage"
@@ -73,6 +74,11 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 		if r.needsPolicyMetadata() {
 			m.Metadata = &corev3.Metadata{FilterMetadata: map[string]*structpb.Struct{PolicyMetadata: names}}
 		}
+		for _, c := range r.Chains {
+			if c.BodyBuffer > m.GetRequestBodyBufferLimit().GetValue() {
+				m.RequestBodyBufferLimit = wrapperspb.UInt64(c.BodyBuffer)
+			}
+		}
 		for filter, config := range selection {
 			wire.ConfigureFilter(m, filter, config)
 		}
@@ -105,7 +111,7 @@ func RequirePolicyFilter(host string, routes []Route, conditions []HeaderMatch) 
 func (r Route) requiredRevision() int {
 	revision := 0
 	for _, c := range r.Chains {
-		if r.protected() && c.Stage != stage.Buffer { // buffering decides nothing
+		if r.protected() && !c.Advisory && c.Stage != stage.Buffer { // buffering decides nothing
 			revision = max(revision, c.Stage.Since())
 		}
 	}

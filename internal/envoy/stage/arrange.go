@@ -60,6 +60,7 @@ func join(chains []Chain, stateful bool) []Chain {
 		next.Name = last.qualifiedName() + "+" + next.Name
 		next.Stateful, next.Footprint = next.Stateful || last.Stateful, next.Footprint+last.Footprint
 		next.filters = slices.Concat(last.filters, next.filters)
+		next.Advisory = next.Advisory && last.Advisory
 		next.small = next.small && last.small
 		*last = next
 	}

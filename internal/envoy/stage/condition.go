@@ -1,6 +1,8 @@
 package stage
 
 import (
+	"errors"
+
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	"google.golang.org/protobuf/proto"
 
@@ -13,6 +15,29 @@ func NewBuffer(condition *wire.Predicate, filter wire.Message) (Chain, error) {
 	if err != nil || condition == nil {
 		return c, err
 	}
+	return c.onlyIf(condition)
+}
+
+// NewWithUpgrade is like [New], except that upgrades run other filters. [Arrange] cannot join such a chain, so it
+// needs a stage of its own.
+func NewWithUpgrade(s Stage, filters, upgrade []wire.Message) (Chain, error) {
+	c, err := New(s, filters...)
+	if err != nil {
+		return c, err
+	}
+	other, err := New(s, upgrade...)
+	if err != nil || other.Digest() == c.Digest() {
+		return c, err
+	}
+	c.otherwise = other.filters
+	c.Footprint += other.Footprint
+	var p wire.Packer
+	c, err = c.onlyIf(notUpgrade(&p))
+	return c, errors.Join(err, p.Err())
+}
+
+func (c Chain) onlyIf(condition *wire.Predicate) (Chain, error) {
+	var err error
 	c.condition, err = proto.MarshalOptions{Deterministic: true}.Marshal(condition)
 	c.Footprint += int64(byteFootprint * len(c.condition))
 	return c, err
@@ -27,6 +52,10 @@ func (c Chain) orElse(p *wire.Packer, other *matchv3.Matcher_OnMatch) *matchv3.M
 	p.Check(proto.Unmarshal(c.condition, condition))
 	m := when(condition, c.onMatch(p))
 	m.OnNoMatch = other
+	if c.otherwise != nil {
+		c.filters = c.otherwise
+		m.OnNoMatch = c.onMatch(p)
+	}
 	return consult(m)
 }
 
@@ -34,8 +63,12 @@ func (c Chain) orElse(p *wire.Packer, other *matchv3.Matcher_OnMatch) *matchv3.M
 // the data of an upgraded connection as one endless body. The connection manager has already removed the
 // Connection header from all other requests.
 func unlessUpgrade(p *wire.Packer, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
+	return when(notUpgrade(p), next)
+}
+
+func notUpgrade(p *wire.Packer) *wire.Predicate {
 	upgrade := &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: "upgrade"}, IgnoreCase: true}
-	return when(wire.Not(p.HasHeader("upgrade", "connection", upgrade)), next)
+	return wire.Not(p.HasHeader("upgrade", "connection", upgrade))
 }
 
 func when(condition *wire.Predicate, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {

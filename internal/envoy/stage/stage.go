@@ -34,15 +34,17 @@ const (
 	Content                   // limits request bodies and compresses responses; upgrades, such as WebSockets, skip it
 	Firewall                  // inspects the requests that are within all limits
 	Process                   // lets a service of the user read and change requests and responses
+	Restore                   // undoes the changes that such a service may not make
 	Buffer                    // collects the whole request body before the backend is contacted; upgrades skip it
 	count
 )
 
 // These jobs share the place of a stage, because a further stage would cost each second route lookup CPU time.
 const (
-	GRPCWeb    = Address // translates gRPC-Web, so that all checks see a gRPC call
-	ErrorPages = Address // replaces error responses, including those of the checks
-	Query      = Limit   // rewrites the query after all checks
+	GRPCWeb    = Address  // translates gRPC-Web, so that all checks see a gRPC call
+	ErrorPages = Address  // replaces error responses, including those of the checks
+	Query      = Limit    // rewrites the query after all checks
+	Save       = Firewall // records a request for [Restore], and checks the responses of [Process]
 )
 
 // Revision numbers the set of stages. A connection that drains from an older listener lacks the later ones.
@@ -58,7 +60,7 @@ func (s Stage) Since() int {
 
 // String returns the stage's name in Envoy's configuration.
 func (s Stage) String() string {
-	return [count]string{"address", "client_limit", "login", "authenticate", "authorize", "limit", "content", "firewall", "process", "buffer"}[s]
+	return [count]string{"address", "client_limit", "login", "authenticate", "authorize", "limit", "content", "firewall", "process", "restore", "buffer"}[s]
 }
 
 // filter returns the name of the stage's composite filter.
@@ -79,11 +81,16 @@ type Chain struct {
 	Stateful bool
 	// Footprint estimates the Envoy memory of one instance, in bytes.
 	Footprint int64
+	// BodyBuffer is the number of bytes of a body that the route must be able to hold. Zero keeps the virtual host's limit.
+	BodyBuffer uint64
+	// Advisory means that the filters never reject a request.
+	Advisory bool
 
 	filters   []packedFilter
-	condition []byte // an encoded [wire.Predicate], or nil
-	pauses    bool   // the last filter can pause a request
-	small     bool   // see [Chain.Small]
+	condition []byte         // an encoded [wire.Predicate], or nil
+	otherwise []packedFilter // These run if the condition fails.
+	pauses    bool           // the last filter can pause a request
+	small     bool           // see [Chain.Small]
 }
 
 // packedFilter is an encoded filter. Unlike a protobuf message, it can be compared.

@@ -30,6 +30,10 @@ func Inline(p expansion.Policies) (list []routepolicy.Inline) {
 	if p.Traffic != nil {
 		list = append(list, routepolicy.Inline{Key: at(configv1.KindTrafficPolicy, ""), Policy: &trafficv1.TrafficPolicy{Spec: *p.Traffic}, Options: p.Options})
 	}
+	if p.Firewall != nil {
+		o := &configv1.InspectionPolicy{Spec: configv1.InspectionPolicySpec{Firewall: p.Firewall}}
+		list = append(list, routepolicy.Inline{Key: at(object.InspectionPolicy, ""), Policy: o})
+	}
 	return list
 }
 

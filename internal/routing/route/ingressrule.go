@@ -145,7 +145,7 @@ func (x *ingressCompiler) applyPolicies(site IngressSite, list []expansion.Rule,
 	var distinct []int // the rules that first had a set of policies
 	for i := range list {
 		own := &list[i].Policies
-		if own.Auth == nil && own.Traffic == nil {
+		if own.Auth == nil && own.Traffic == nil && own.Firewall == nil {
 			continue
 		}
 		const window = 4 // most rules repeat the policies of a near one

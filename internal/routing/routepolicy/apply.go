@@ -89,6 +89,7 @@ type planKey struct {
 	rule         string // its name, or ""
 	toHTTPS      bool   // it only redirects from HTTP to HTTPS
 	answersFirst bool   // see [Site.AnswersFirst]
+	http2        bool   // It has a firewall, and a backend that speaks HTTP/2.
 }
 
 func (p *Policies) plan(c *incremental.Node, at Site, k planKey) plan {
@@ -97,11 +98,11 @@ func (p *Policies) plan(c *incremental.Node, at Site, k planKey) plan {
 		k.answersFirst = false
 		policies = p.effective(c, at, k)
 	}
-	chains, fit := at.chains(policies)
+	chains, fit := at.chains(policies, p.inspections(c, at, k, policies))
 	if !fit {
 		last := lastCheck(policies)
 		last.Denies = true
-		p.overflows.Put(c, usage{Policy: last.Policy, Gateway: at.Gateway}, at.Route, none{})
+		p.rejectRoute(c, at, last.Policy, "has more authentication methods and external checks than a proxy can run, with those of binding policies", "remove one of them")
 	}
 	return plan{policies, chains, at.action(policies, k.toHTTPS)}
 }
@@ -116,37 +117,24 @@ func (s Site) redirectsToHTTPS(m *httprule.Match) bool {
 // Apply applies the policies to the rules of a route. It does not modify set.
 func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 	at.grpc = set.Protocol == httprule.GRPC
-	a := application{Rules: Rules{Set: set}, at: at, clusters: map[string]key.Service{}, counted: map[instance]bool{}}
+	a := application{Rules: Rules{Set: set}, at: at, policies: p, plans: map[planKey]plan{}, clusters: map[string]key.Service{}, counted: map[instance]bool{}}
 	a.node, a.graph = c, p.config.Clusters
 	a.Matches, a.Backends = slices.Clone(set.Matches), nil
 	for _, s := range set.Backends {
 		a.clusters[s.Cluster()] = s
 	}
-	plans, terminating := map[planKey]plan{}, p.terminating(c, at)
+	terminating := p.terminating(c, at)
 	for i := range a.Matches {
 		m := &a.Matches[i]
 		if terminating {
 			m.Filters, m.Backends, m.Direct = route.Filters{}, nil, nil
 			continue
 		}
-		planFor := func(toHTTPS bool) plan {
-			k := planKey{set.Section(m.Rule), toHTTPS, at.answersFirst(m)}
-			if _, known := plans[k]; !known {
-				plans[k] = p.plan(c, at, k)
-				for _, e := range plans[k].policies {
-					a.Referenced = append(a.Referenced, e.Referenced...)
-					if e.Inline && e.Denies {
-						a.Unusable = append(a.Unusable, Unusable{m.Rule, e.Invalid.And(e.Refs)})
-					}
-				}
-			}
-			return plans[k]
-		}
 		toHTTPS := at.redirectsToHTTPS(m)
-		a.apply(m, planFor(toHTTPS))
+		a.apply(m, a.planFor(m, toHTTPS))
 		if toHTTPS && !at.redirectsToHTTPS(m) { // a policy changed the response, so all checks are needed
 			*m = set.Matches[i]
-			a.apply(m, planFor(false))
+			a.apply(m, a.planFor(m, false))
 		}
 		a.useClusters(m.Route)
 	}
@@ -158,6 +146,8 @@ func (p *Policies) Apply(c *incremental.Node, at Site, set httprule.Set) Rules {
 type application struct {
 	Rules
 	at       Site
+	policies *Policies
+	plans    map[planKey]plan
 	node     *incremental.Node
 	graph    *cluster.Clusters
 	clusters map[string]key.Service // by name
@@ -167,6 +157,32 @@ type application struct {
 type instance struct {
 	stage stage.Stage
 	name  string
+}
+
+func (a *application) planFor(m *httprule.Match, toHTTPS bool) plan {
+	k := planKey{rule: a.Section(m.Rule), toHTTPS: toHTTPS, answersFirst: a.at.answersFirst(m)}
+	p := a.cachedPlan(k, m.Rule)
+	if !slices.ContainsFunc(p.policies, effective.hasFirewall) {
+		return p
+	}
+	k.http2 = slices.ContainsFunc(m.Backends, a.speaksHTTP2)
+	return a.cachedPlan(k, m.Rule)
+}
+
+func (a *application) cachedPlan(k planKey, rule int) plan {
+	p, known := a.plans[k]
+	if known {
+		return p
+	}
+	p = a.policies.plan(a.node, a.at, k)
+	a.plans[k] = p
+	for _, e := range p.policies {
+		a.Referenced = append(a.Referenced, e.Referenced...)
+		if e.Inline && e.Denies && !k.http2 {
+			a.Unusable = append(a.Unusable, Unusable{rule, e.Invalid.And(e.Refs)})
+		}
+	}
+	return p
 }
 
 func (a *application) apply(m *httprule.Match, p plan) {

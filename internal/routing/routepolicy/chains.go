@@ -8,7 +8,7 @@ import (
 )
 
 // chains returns the filters of a rule's policies, or false if they do not fit into the stages.
-func (s Site) chains(policies []effective) ([]stage.Chain, bool) {
+func (s Site) chains(policies []effective, inspections []stage.Chain) ([]stage.Chain, bool) {
 	type ranked struct {
 		stage.Chain
 		of *effective
@@ -46,6 +46,8 @@ func (s Site) chains(policies []effective) ([]stage.Chain, bool) {
 			list = append(list, r.Chain)
 		}
 	}
+	others = append(others, inspections...)
+	slices.SortStableFunc(others, func(a, b stage.Chain) int { return cmp.Compare(a.Stage, b.Stage) })
 	return stage.Arrange(s.withOuterChains(append(list, others...), checks, policies))
 }
 

@@ -1,10 +1,12 @@
 package routepolicy
 
 import (
+	"fmt"
 	"net/url"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
@@ -80,6 +82,12 @@ func (e Env) local(kind object.Kind, name string) object.Key {
 func (e Env) Backend(ref gatewayv1.BackendObjectReference, least envoy.Protocol) (string, condition.Problem) {
 	service, problem := e.resolve(ref, backend.Use{Protocol: least})
 	return service.Cluster(), problem
+}
+
+// Authority returns the host and port for the calls to an [Env.Backend].
+func (e Env) Authority(ref gatewayv1.BackendObjectReference) string {
+	service := key.Resolve(e.at.Policy.Namespace, ref.Namespace, ref.Name)
+	return fmt.Sprintf("%s.%s:%d", service.Name, service.Namespace, ptr.Deref(ref.Port, 0))
 }
 
 // Endpoint is like [Env.Backend] for a Service from which proxies request only the given URL. That Service

@@ -60,7 +60,8 @@ func newSchema(k Kind) schema {
 // read returns the declaration of a policy. An empty list counts as unset, because encoding omits it.
 func (s schema) read(o object.Object) declaration {
 	spec := specOf(o)
-	d := declaration{Binding: spec.FieldByName("Binding").Bool(), Merge: spec.FieldByName("Merge").Bool()}
+	merge := spec.FieldByName("Merge")
+	d := declaration{Binding: spec.FieldByName("Binding").Bool(), Merge: !merge.IsValid() || merge.Bool()}
 	for i, f := range s.fields {
 		v := spec.FieldByIndex(f.index)
 		if !v.IsZero() && (v.Kind() != reflect.Slice && v.Kind() != reflect.Map || v.Len() > 0) {

@@ -1,6 +1,7 @@
 package routepolicy
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -60,6 +61,9 @@ func (r resolver) compileInline(list []Inline) []effective {
 	if r.kind.FailClosed {
 		for _, chain := range e.Chains {
 			e.Variant += chain.Name
+		}
+		if e.Inspection.Firewall != nil {
+			e.Variant += fmt.Sprint(*e.Inspection.Firewall)
 		}
 	}
 	return []effective{e}

@@ -23,8 +23,8 @@ import (
 // Kind is the implementation of one policy kind. Its functions are pure, and receive only objects of
 // the type that Descriptor.New returns.
 //
-// That type's Spec has the fields TargetRefs, Binding and Merge. Each of its up to 64 other fields is a
-// setting, which a rule can take from one policy while it takes the other settings from another.
+// That type's Spec has the fields TargetRefs, Binding and, unless it always merges, Merge. Each of its up to 64 other
+// fields is a setting, which a rule can take from one policy while it takes the other settings from another.
 type Kind struct {
 	object.Descriptor
 	// Targets returns spec.targetRefs.
@@ -46,6 +46,9 @@ type Kind struct {
 	// PortPolicy returns the record that agents get for each targeted Service port.
 	PortPolicy func(object.Object) *meshv1.PortPolicy
 
+	// Cumulative means that a request must pass the setting of a binding policy and the same setting of another.
+	// Otherwise only the binding value applies.
+	Cumulative bool
 	// Group holds the JSON names of the fields that count as one setting.
 	Group []string
 	// Options holds those of the fields that are no settings. They affect only their own policy.
@@ -78,6 +81,12 @@ type Effect struct {
 	// ErrorPages and GRPCWeb run before the Chains of all policies, on HTTP and gRPC routes respectively. Query runs
 	// after their checks and limits. The kind names these chains.
 	ErrorPages, GRPCWeb, Query *stage.Chain
+	// Inspection holds the filters that differ between rules.
+	Inspection Inspection
+	// Identity holds the names of the request headers in which the policy describes the client.
+	Identity []string
+	// Required holds the JSON names of the settings without which requests must fail, if a binding policy overrides them.
+	Required []string
 	// Alternatives means that a request needs to pass only one of the checks.
 	Alternatives bool
 	// Tuned gives the backends of the targets their own clusters, with the settings of [Kind.Tuning].
@@ -87,7 +96,9 @@ type Effect struct {
 func (e Effect) usable() bool { return e.Invalid.IsZero() && e.Refs.IsZero() }
 
 // restricts reports whether a policy of the kind limits who may use its targets.
-func (k Kind) restricts(e Effect) bool { return k.FailClosed && (!e.usable() || len(e.Chains) > 0) }
+func (k Kind) restricts(e Effect) bool {
+	return k.FailClosed && (!e.usable() || len(e.Chains) > 0 || e.Inspection.restricts())
+}
 
 // Policy describes the kind to code that handles all policies alike.
 func (k Kind) Policy() policy.Kind {
@@ -101,6 +112,14 @@ func (k Kind) Policy() policy.Kind {
 		}
 		return list
 	}}
+}
+
+// BackendReference returns the entry of [Kind.References] for a backendRef.
+func BackendReference(path string, ref gatewayv1.BackendObjectReference) policy.Reference {
+	return policy.Reference{
+		Path: path, To: gatewayv1.LocalObjectReference{Group: ptr.Deref(ref.Group, ""), Kind: ptr.Deref(ref.Kind, "Service"), Name: ref.Name},
+		Namespace: string(ptr.Deref(ref.Namespace, "")), Port: ptr.Deref(ref.Port, 0),
+	}
 }
 
 func targetPath(i int) string { return fmt.Sprintf("spec.targetRefs[%d]", i) }

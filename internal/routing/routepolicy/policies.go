@@ -50,6 +50,8 @@ type Config struct {
 	Clusters *cluster.Clusters
 	// ProxyProtocol returns how a Gateway treats the PROXY headers of clients.
 	ProxyProtocol func(*incremental.Node, key.Name) envoy.ProxyProtocol
+	// Limits returns the settings of a Gateway that inspections depend on.
+	Limits func(*incremental.Node, key.Name) GatewayLimits
 }
 
 // Policies computes the policies of all kinds.
@@ -74,7 +76,7 @@ type Policies struct {
 
 	// Routes record these for the status of each policy.
 	overrides incremental.Group[object.Key, override, none]
-	overflows incremental.Group[usage, object.Key, none] // the routes whose checks do not fit into the stages
+	overflows incremental.Group[usage, condition.Problem, none] // See [Policies.rejectRoute].
 }
 
 // kindTarget is a target of the policies of one kind.

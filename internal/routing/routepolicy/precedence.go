@@ -1,6 +1,7 @@
 package routepolicy
 
 import (
+	"fmt"
 	"slices"
 
 	"aether.io/aether/internal/envoy/route"
@@ -13,7 +14,7 @@ type effective struct {
 	route.AppliedPolicy
 	compiled
 	omitted fieldSet
-	// layer orders the policies of a kind that fails closed. All checks of a layer run before those of the next.
+	// layer orders the policies of a cumulative kind. All checks of a layer run before those of the next.
 	layer  int
 	inline *Inline // nil for a policy that is an object
 }
@@ -115,13 +116,28 @@ func (r resolver) inherit(targets []policy.Target) (binding, others []effective)
 // bind puts the binding policies in force. Checks add up, and any other setting has only one value.
 func (r resolver) bind(binding, others []effective) (list []effective) {
 	for i, e := range slices.Concat(binding, others) {
-		if e.layer = min(i, len(binding)); !r.kind.FailClosed {
-			e.omitted |= r.override(e, binding[:e.layer], boundSetting)
-			e.layer = 0
+		stronger := binding[:min(i, len(binding))]
+		if r.kind.Cumulative {
+			e.layer = len(stronger)
+		} else {
+			e = r.yield(e, stronger)
 		}
 		list = append(list, e)
 	}
 	return list
+}
+
+// yield omits the settings of a policy that binding policies have. It makes the policy unusable if one is required.
+func (r resolver) yield(e effective, binding []effective) effective {
+	lost := r.override(e, binding, boundSetting)
+	e.omitted |= lost
+	for _, name := range e.Required {
+		if slices.Contains(r.schema.names(lost), name) {
+			why := fmt.Sprintf("can have only one %s, and a binding policy sets it", name)
+			e.Effect = Effect{Invalid: r.rejectRoute(r.node, r.at, e.Policy, why, "remove spec."+name)}
+		}
+	}
+	return e
 }
 
 // override returns and records the remaining settings of a policy that one of the winners also has.

@@ -67,15 +67,17 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 	return out
 }
 
-// overflow returns the problem of a policy whose checks do not fit behind those of binding policies.
+// rejectRoute records for a policy's status that it cannot be combined with the other policies of a route.
+func (p *Policies) rejectRoute(c *incremental.Node, at Site, k object.Key, why, fix string) condition.Problem {
+	problem := condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s %s, so its requests fail; %s", policy.Target{Object: at.Route}, why, fix).At("spec")
+	p.overflows.Put(c, usage{Policy: k, Gateway: at.Gateway}, problem, none{})
+	return problem
+}
+
+// overflow returns the first problem that [Policies.rejectRoute] has recorded for a policy.
 func (p *Policies) overflow(c *incremental.Node, at usage) condition.Problem {
-	routes := key.Sorted(p.overflows.All(c, at), object.Key.Compare)
-	if len(routes) == 0 {
-		return condition.Problem{}
-	}
-	return condition.Problemf(gatewayv1.PolicyReasonInvalid,
-		"with its binding policies, %s has more authentication methods and external checks than a proxy can run, so its requests fail; remove one of them",
-		policy.Target{Object: routes[0]}).At("spec")
+	problems := key.Sorted(p.overflows.All(c, at), func(a, b condition.Problem) int { return cmp.Compare(a.Message, b.Message) })
+	return cmp.Or(problems...)
 }
 
 // maxListeners limits the listeners that a message names.

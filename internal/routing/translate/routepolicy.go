@@ -30,6 +30,11 @@ func (tr *translator) proxyProtocol(c *incremental.Node, gw key.Name) envoy.Prox
 	return tr.settings.Get(c, gw).Clients.ProxyProtocol
 }
 
+func (tr *translator) gatewayLimits(c *incremental.Node, gw key.Name) routepolicy.GatewayLimits {
+	s := tr.settings.Get(c, gw)
+	return routepolicy.GatewayLimits{BodyBuffer: s.RetryBuffer, Identity: s.Clients.HTTP.IdentityHeaders()}
+}
+
 // reportRoutePolicies publishes the status of the policies for routes and Gateways.
 func (tr *translator) reportRoutePolicies() {
 	location := incremental.NewCollection(&tr.graph, tr.locate) // shields the status from other changes to a target

@@ -221,7 +221,7 @@ func (tr *translator) addCollections() {
 		Tuning:   tr.tuning,
 	})
 	tr.routePolicies = routepolicy.New(s, routepolicy.Config{
-		Kinds: tr.config.RoutePolicyKinds, Entries: tr.entries, Clusters: tr.clusters, ProxyProtocol: tr.proxyProtocol,
+		Kinds: tr.config.RoutePolicyKinds, Entries: tr.entries, Clusters: tr.clusters, ProxyProtocol: tr.proxyProtocol, Limits: tr.gatewayLimits,
 	})
 	tr.addRoutes(route.Config{
 		Kinds: tr.config.RouteKinds, ControllerName: tr.config.ControllerName, SharedMemory: tr.config.SharedMemory,

@@ -36,6 +36,7 @@ func TestCredentials(t *testing.T) {
 		"lists in headers":            testListsInHeaders,
 		"claims for a gRPC service":   testClaimsForGRPC,
 		"API keys":                    testAPIKeys,
+		"an external processor":       testProcessor,
 		"an address or a credential":  testAddressOrCredential,
 		"context extensions":          testContextExtensions,
 		"a query in the prefix":       testQueryInPrefix,

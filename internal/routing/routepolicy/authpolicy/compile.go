@@ -51,7 +51,7 @@ func compile(o object.Object, env routepolicy.Env) routepolicy.Effect {
 	if spec.ClientIP != nil {
 		model.Allow, model.Deny = c.ranges("spec.clientIP.allow", spec.ClientIP.Allow), c.ranges("spec.clientIP.deny", spec.ClientIP.Deny)
 	}
-	effect := routepolicy.Effect{Endpoints: loginPaths(model.Login), Warnings: c.warnings, Alternatives: model.HasAlternatives()}
+	effect := routepolicy.Effect{Endpoints: loginPaths(model.Login), Warnings: c.warnings, Alternatives: model.HasAlternatives(), Identity: model.SetHeaders()}
 	if len(c.invalid)+len(c.refs) == 0 {
 		var err error
 		if effect.Chains, effect.Resources, err = model.Encode(); err != nil {

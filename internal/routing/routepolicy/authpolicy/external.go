@@ -12,16 +12,14 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/auth"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/key"
 )
 
 func (c *compiler) external(spec *configv1.ExternalAuth) *auth.External {
 	if spec == nil {
 		return nil
 	}
-	service := key.Resolve(c.policy.Namespace, spec.BackendRef.Namespace, spec.BackendRef.Name)
 	out := &auth.External{
-		Authority: fmt.Sprintf("%s.%s:%d", service.Name, service.Namespace, ptr.Deref(spec.BackendRef.Port, 0)),
+		Authority: c.env.Authority(spec.BackendRef),
 		GRPC:      spec.Protocol == configv1.ExternalAuthGRPC, Path: string(spec.Path), PathPrefix: string(spec.PathPrefix), Method: spec.Method,
 		RequestHeaders: lower(spec.RequestHeaders), AllHeaders: spec.AllRequestHeaders, IdentityHeaders: lower(spec.IdentityHeaders),
 		StatusOnly: c.env.Options().StatusOnly, Any2xx: spec.AllowAny2xx, SignInURL: spec.SignInURL, AllowPreflights: spec.AllowPreflights,

@@ -4,7 +4,6 @@
 package authpolicy
 
 import (
-	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -31,6 +30,7 @@ func Kind() routepolicy.Kind {
 		References: references,
 		Compile:    compile,
 
+		Cumulative:     true,
 		Group:          []string{"basic", "apiKey", "jwt", "oidc"},
 		Options:        []string{"public", "satisfy"},
 		BeforeRedirect: []string{"clientIP"},
@@ -86,10 +86,7 @@ func (l *referenceList) backend(path string, ref gatewayv1.BackendObjectReferenc
 	if ref.Name == "" {
 		return
 	}
-	*l = append(*l, policy.Reference{
-		Path: path, To: gatewayv1.LocalObjectReference{Group: ptr.Deref(ref.Group, ""), Kind: ptr.Deref(ref.Kind, "Service"), Name: ref.Name},
-		Namespace: string(ptr.Deref(ref.Namespace, "")), Port: ptr.Deref(ref.Port, 0),
-	})
+	*l = append(*l, routepolicy.BackendReference(path, ref))
 }
 
 func (l *referenceList) keys(path string, keys configv1.JWTKeys) {

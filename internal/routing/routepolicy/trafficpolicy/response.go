@@ -10,7 +10,6 @@ import (
 	"unicode"
 
 	"k8s.io/utils/ptr"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/envoy"
@@ -85,10 +84,7 @@ const pageBackendPath = "spec.errorPages[%d].backendRef"
 func references(o object.Object) (list []policy.Reference) {
 	for i, page := range specOf(o).ErrorPages {
 		if ref := page.BackendRef; ref != nil {
-			list = append(list, policy.Reference{
-				Path: fmt.Sprintf(pageBackendPath, i), Namespace: string(ptr.Deref(ref.Namespace, "")), Port: ptr.Deref(ref.Port, 0),
-				To: gatewayv1.LocalObjectReference{Group: ptr.Deref(ref.Group, ""), Kind: ptr.Deref(ref.Kind, "Service"), Name: ref.Name},
-			})
+			list = append(list, routepolicy.BackendReference(fmt.Sprintf(pageBackendPath, i), *ref))
 		}
 	}
 	return list

@@ -317,10 +317,10 @@ rules:
     resources: [subjectaccessreviews]
     verbs: [create]
   - apiGroups: [config.aether.io]
-    resources: [authpolicies, trafficpolicies]
+    resources: [authpolicies, trafficpolicies, inspectionpolicies]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [authpolicies/status, trafficpolicies/status]
+    resources: [authpolicies/status, trafficpolicies/status, inspectionpolicies/status]
     verbs: [update]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
@@ -404,7 +404,7 @@ rules:
     resources: [gatewayclasses, gateways, listenersets, referencegrants, backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies, authpolicies, egresspolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
+    resources: [accesspolicies, authpolicies, egresspolicies, inspectionpolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
     verbs: [get, list, watch]
 
 ---

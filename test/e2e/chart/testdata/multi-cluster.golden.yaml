@@ -521,10 +521,10 @@ rules:
     resources: [nodes]
     verbs: [get]
   - apiGroups: [config.aether.io]
-    resources: [authpolicies, trafficpolicies]
+    resources: [authpolicies, trafficpolicies, inspectionpolicies]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [authpolicies/status, trafficpolicies/status]
+    resources: [authpolicies/status, trafficpolicies/status, inspectionpolicies/status]
     verbs: [update]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
@@ -667,7 +667,7 @@ rules:
     resources: [gatewayclasses, gateways, listenersets, referencegrants, backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies, authpolicies, egresspolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
+    resources: [accesspolicies, authpolicies, egresspolicies, inspectionpolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
     verbs: [get, list, watch]
 
 ---

@@ -269,10 +269,10 @@ metadata:
     app.kubernetes.io/component: controller
 rules:
   - apiGroups: [config.aether.io]
-    resources: [authpolicies, trafficpolicies]
+    resources: [authpolicies, trafficpolicies, inspectionpolicies]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [authpolicies/status, trafficpolicies/status]
+    resources: [authpolicies/status, trafficpolicies/status, inspectionpolicies/status]
     verbs: [update]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
@@ -408,7 +408,7 @@ rules:
     resources: [gatewayclasses, gateways, listenersets, referencegrants, backendtlspolicies, httproutes, grpcroutes, tlsroutes, tcproutes, udproutes]
     verbs: [get, list, watch]
   - apiGroups: [config.aether.io]
-    resources: [accesspolicies, authpolicies, egresspolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
+    resources: [accesspolicies, authpolicies, egresspolicies, inspectionpolicies, trafficpolicies, gatewayparameters, ingressparameters, meshconfigs]
     verbs: [get, list, watch]
 
 ---
