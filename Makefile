@@ -61,10 +61,11 @@ help: ## list the targets
 
 include $(wildcard tools/make/*.mk)
 
+# The tag keeps the firewall from writing uploads to temporary files.
 .PHONY: build
 build: $(EMBEDDED) ## build the programs into bin/ (GOOS and GOARCH cross-compile)
 	@mkdir -p bin && echo "building $(addprefix bin/,$(COMMANDS))"
-	@GOOS=$(GOOS) GOARCH=$(GOARCH) $(GO) build -ldflags '$(LDFLAGS)' -o bin/ $(addprefix ./cmd/,$(COMMANDS))
+	@GOOS=$(GOOS) GOARCH=$(GOARCH) $(GO) build -tags no_fs_access -ldflags '$(LDFLAGS)' -o bin/ $(addprefix ./cmd/,$(COMMANDS))
 
 .PHONY: demo
 demo: build envoy ## run a guided demo in standalone mode (KEEP=1 keeps it running, with its console)

@@ -128,6 +128,12 @@ func TestDataPlaneLinksNoKubernetesClient(t *testing.T) {
 	}
 }
 
+func TestOnlyTheProxyLinksTheFirewall(t *testing.T) {
+	if slices.Contains(goList(t, "-deps", "./cmd/aether-agent", "./cmd/aether-controller", "./cmd/aetherctl"), module+"internal/proxy/waf") {
+		t.Error("the agent, the controller or aetherctl links the firewall")
+	}
+}
+
 func TestImportRulesDetectViolations(t *testing.T) {
 	for pkg, imported := range map[string]string{
 		"api/config/v1":              module + "internal/model/object",

@@ -6,6 +6,7 @@
 //	                                  client ◄──checks─── liveness ──────► Envoy workers
 //	                                                      drain ─────────► Envoy admin API
 //	                                                      authservice ◄──► Envoy workers
+//	                                                      waf ◄──────────► Envoy workers
 //	                                                      shed ──────────► Envoy workers
 //
 // Package core supplies the components that the mesh agent also uses. This package does not start Envoy,
@@ -29,6 +30,7 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/localsecret"
 	"aether.io/aether/internal/proxy/shed"
+	"aether.io/aether/internal/proxy/waf"
 )
 
 // proxy holds the components of a running proxy.
@@ -69,8 +71,12 @@ func Run(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
+	firewall, err := waf.New(waf.Config{Log: c.Log, Registerer: c.Metrics})
+	if err != nil {
+		return err
+	}
 	auth, err := authservice.New(authservice.Config{
-		Socket: bootstrap.AuthSocket(c.XDSSocket), CallSocket: bootstrap.CallSocket(c.AdminSocket), Secret: p.XDS.Secret,
+		Socket: bootstrap.AuthSocket(c.XDSSocket), CallSocket: bootstrap.CallSocket(c.AdminSocket), Secret: p.XDS.Secret, Firewall: firewall,
 		ForwardProxy: c.ForwardProxy, Log: c.Log, Registerer: c.Metrics,
 	})
 	if err != nil {

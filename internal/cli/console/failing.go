@@ -80,7 +80,9 @@ func findFailing(r top.Report, earlier []failing, now time.Time) (list []failing
 }
 
 // mayBeIntended reports whether only the operator can tell if a cause is a mistake.
-func mayBeIntended(c failure.Cause) bool { return c == failure.NoRoute || c == failure.RateLimited }
+func mayBeIntended(c failure.Cause) bool {
+	return c == failure.NoRoute || c == failure.RateLimited || c == failure.FirewallDenied
+}
 
 // isClientFault reports whether a cause is part of the normal operation of a healthy route.
 func isClientFault(c failure.Cause) bool { return c.ByClient() && !mayBeIntended(c) }

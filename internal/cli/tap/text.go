@@ -43,6 +43,9 @@ func Line(f Filter, r Request) string {
 	} else if r.Reason != "" {
 		remarks = append(remarks, r.Reason)
 	}
+	if remark := r.FirewallRemark(); remark != "" {
+		remarks = append(remarks, remark)
+	}
 	if len(remarks) > 0 {
 		request += "  [" + strings.Join(remarks, "; ") + "]"
 	}

@@ -22,6 +22,9 @@ const (
 	AuthUnavailable  Cause = "AuthUnavailable"
 	RateLimited      Cause = "RateLimited"
 	LimitReached     Cause = "LimitReached"
+
+	FirewallDenied     Cause = "FirewallDenied"
+	FirewallOverloaded Cause = "FirewallOverloaded"
 )
 
 // These causes leave a Service port without a usable endpoint.
@@ -74,7 +77,7 @@ const (
 
 // ByClient reports whether a client can provoke the cause although the route and its backends work as configured.
 func (c Cause) ByClient() bool {
-	return slices.Contains([]Cause{NoRoute, AuthDenied, RateLimited, ApplicationNotFound, ApplicationRejected, ClientClosed, NoResponse, InvalidRequest}, c)
+	return slices.Contains([]Cause{NoRoute, AuthDenied, RateLimited, FirewallDenied, ApplicationNotFound, ApplicationRejected, ClientClosed, NoResponse, InvalidRequest}, c)
 }
 
 // Only a trace finds these causes.

@@ -19,6 +19,8 @@ var titles = map[Cause]string{
 	AuthUnavailable:         "authentication is unavailable",
 	RateLimited:             "a rate limit rejects requests",
 	LimitReached:            "a limit on connections or requests is reached",
+	FirewallDenied:          "the firewall rejects requests",
+	FirewallOverloaded:      "the firewall is overloaded",
 	NoService:               "a Service does not exist",
 	NoServicePort:           "a Service lacks a port",
 	NoEndpoints:             "a Service has no ready endpoint",

@@ -92,8 +92,7 @@ func (s Settings) Chain() (stage.Chain, error) {
 		FailureModeAllow: !s.Enforce, StatusOnError: &typev3.HttpStatus{Code: typev3.StatusCode_ServiceUnavailable},
 		MessageTimeout: durationpb.New(timeout), RouteCacheAction: processv3.ExternalProcessor_RETAIN,
 		ProcessingMode: &processv3.ProcessingMode{
-			RequestBodyMode: processv3.ProcessingMode_STREAMED, RequestTrailerMode: processv3.ProcessingMode_SEND,
-			ResponseHeaderMode: processv3.ProcessingMode_SKIP,
+			RequestBodyMode: processv3.ProcessingMode_STREAMED, ResponseHeaderMode: processv3.ProcessingMode_SKIP,
 		},
 		SendBodyWithoutWaitingForHeaderResponse: true,
 		AllowContentLengthHeader:                true, // The server never changes a body.

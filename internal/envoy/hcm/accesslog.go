@@ -86,6 +86,7 @@ func (t telemetry) logFilter(p *wire.Packer) *accesslogv3.AccessLogFilter {
 			status(accesslogv3.ComparisonFilter_GE, 500, "aether.access_log.failure_status"), flagged, grpcFailure(p),
 		}
 	}
+	failures = append(failures, t.unsampled...)
 	if t.denied != nil {
 		failures = append(failures, t.denied)
 	}

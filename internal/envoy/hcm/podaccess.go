@@ -89,12 +89,16 @@ func PrincipalMatcher(g mesh.Grant) *matcherv3.StringMatcher {
 // decided selects the requests for which accessFilter has reported a result. It is not fooled by the
 // application's own 403 responses.
 func decided(key, result string, orUndecided bool) *accesslogv3.AccessLogFilter {
+	return hasMetadata(rbacMetadata, key, result, orUndecided)
+}
+
+func hasMetadata(namespace, key, value string, orMissing bool) *accesslogv3.AccessLogFilter {
 	return &accesslogv3.AccessLogFilter{FilterSpecifier: &accesslogv3.AccessLogFilter_MetadataFilter{MetadataFilter: &accesslogv3.MetadataFilter{
-		MatchIfKeyNotFound: wrapperspb.Bool(orUndecided),
+		MatchIfKeyNotFound: wrapperspb.Bool(orMissing),
 		Matcher: &matcherv3.MetadataMatcher{
-			Filter: rbacMetadata,
+			Filter: namespace,
 			Path:   []*matcherv3.MetadataMatcher_PathSegment{{Segment: &matcherv3.MetadataMatcher_PathSegment_Key{Key: key}}},
-			Value:  &matcherv3.ValueMatcher{MatchPattern: &matcherv3.ValueMatcher_StringMatch{StringMatch: wire.String(result, false)}},
+			Value:  &matcherv3.ValueMatcher{MatchPattern: &matcherv3.ValueMatcher_StringMatch{StringMatch: wire.String(value, false)}},
 		},
 	}}}
 }

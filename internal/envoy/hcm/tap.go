@@ -27,6 +27,9 @@ const (
 	TapMethod   = "method"   // the entry's own field has no custom methods
 	TapEndpoint = "endpoint" // an address and a port
 	TapTarget   = "target"   // the authority, a space and the path before the route's rewrite; missing on most other routes
+
+	TapFirewall      = "firewall"
+	TapFirewallRules = "firewall_rules"
 )
 
 const (
@@ -42,14 +45,14 @@ const (
 func TapFields() []string {
 	return []string{
 		TapChain, TapSecret, TagRoute, TagCluster, TagCode, TagGRPC, TagFlags, TagTLS, TagMesh, TagPlain, TapMethod, TapEndpoint, TagDetails, TapTarget, TagAccess,
-		TagAddress, TagTargetPort, TagNamespace, TagPod, TagVersion, TagPeerFailure,
+		TagAddress, TagTargetPort, TagNamespace, TagPod, TagVersion, TagPeerFailure, TapFirewall, TapFirewallRules,
 	}
 }
 
 // tapLogger returns the logger of TapLog. Like those of callLogger, its settings must not name the caller.
 func (l liveTags) tapLogger(p *wire.Packer) *accesslogv3.AccessLog {
 	formats := map[string]string{
-		TapMethod: "%REQ(:METHOD)%", TapEndpoint: "%UPSTREAM_REMOTE_ADDRESS%",
+		TapMethod: "%REQ(:METHOD)%", TapEndpoint: "%UPSTREAM_REMOTE_ADDRESS%", TapFirewall: firewallResult, TapFirewallRules: firewallRules,
 		TapTarget: "%FILTER_STATE(" + targetFilter + ":PLAIN)%", l.tapCaller.GetName(): l.tapCaller.GetValueFormat(),
 	}
 	for _, t := range slices.Concat(routeTags(), l.result(), endpointTags(), reasonTags()) {

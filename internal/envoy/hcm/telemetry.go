@@ -31,6 +31,9 @@ type telemetry struct {
 	podTags    []*statsv3.Config_Tag // none disables per-pod metrics
 	live       liveTags
 
+	// unsampled selects further requests that are logged like failures.
+	unsampled []*accesslogv3.AccessLogFilter
+
 	denied       *accesslogv3.AccessLogFilter // selects the denials of policies; nil if there can be none
 	audited      *accesslogv3.AccessLogFilter // selects the calls that audit mode would deny; nil if there can be none
 	streamTags   []*statsv3.Config_Tag        // none disables OpenStreams
@@ -60,6 +63,9 @@ func (c Config) gatewayTelemetry(tcp bool) telemetry {
 	}
 	t.addCommon()
 	t.addHeaders(c.Logged)
+	if !tcp {
+		t.addFirewall()
+	}
 	t.add("table", "aether.table", c.Table)
 	t.add("client_address", "client.address", "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%")
 	t.add("tls_version", "tls.protocol.version", "%DOWNSTREAM_TLS_VERSION%")

@@ -44,7 +44,8 @@ func (t Target) Build(ctx context.Context, ldflags string) (map[string]string, e
 		return nil, err
 	}
 	dir := ".build/release/" + t.OS + "-" + t.Arch + "/"
-	if _, err := t.goCommand(ctx, programs, "build", "-trimpath", "-buildvcs=false", "-ldflags", ldflags, "-o", dir); err != nil {
+	// The tag keeps the firewall from using temporary files, for which the containers have no directory.
+	if _, err := t.goCommand(ctx, programs, "build", "-tags=no_fs_access", "-trimpath", "-buildvcs=false", "-ldflags", ldflags, "-o", dir); err != nil {
 		return nil, err
 	}
 	binaries := map[string]string{}

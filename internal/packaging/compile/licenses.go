@@ -22,6 +22,8 @@ const credits = `Aether includes the following third-party material.
   license of sigs.k8s.io/gateway-api below.
 - The Go runtime and standard library, copyright The Go Authors, under the same license as
   golang.org/x/sys below.
+- In aether-proxy, the OWASP Core Rule Set (https://coreruleset.org), copyright Trustwave and
+  contributors and the CRS project, under the Apache License 2.0.
 - In container images, root certificates from Mozilla's NSS trust store, under the Mozilla
   Public License 2.0 (https://mozilla.org/MPL/2.0/), from golang.org/x/crypto/x509roots.
 - The Go modules whose licenses and notices follow.

@@ -40,6 +40,21 @@ type Request struct {
 	Meshed     bool   `json:"meshed,omitempty"`
 	// Evidence is set for a failure or an error status.
 	Evidence outcome.Result `json:"evidence,omitzero"`
+
+	// These fields have the values of firewall and firewall_rules in the access log.
+	Firewall      string `json:"firewall,omitempty"`
+	FirewallRules string `json:"firewallRules,omitempty"`
+}
+
+// FirewallRemark describes the firewall's report. It is empty if the whole request was inspected and no rule matched.
+func (r Request) FirewallRemark() string {
+	switch {
+	case r.FirewallRules != "":
+		return "firewall: " + r.Firewall + ", matched " + r.FirewallRules
+	case r.Firewall == "" || r.Firewall == "allowed":
+		return ""
+	}
+	return "firewall: " + r.Firewall
 }
 
 // Requests is one reading of a tap.

@@ -52,6 +52,9 @@ type Config struct {
 	Log          *slog.Logger          // optional
 	Registerer   prometheus.Registerer // optional
 	ForwardProxy provider.ForwardProxy // optional
+
+	// Firewall is served on the same socket. It is optional.
+	Firewall processv3.ExternalProcessorServer
 }
 
 // Service implements Envoy's external authorization protocol.
@@ -98,7 +101,7 @@ func (s *Service) Run(ctx context.Context) error {
 	return serve(ctx, s.config.Socket, func(server *grpc.Server) {
 		authv3.RegisterAuthorizationServer(server, s)
 		rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New()) // Envoy uses one cluster for all three
-		processv3.RegisterExternalProcessorServer(server, ratelimit.NewActive())
+		processv3.RegisterExternalProcessorServer(server, processors{limits: ratelimit.NewActive(), firewall: s.config.Firewall})
 	})
 }
 
@@ -108,7 +111,8 @@ func serve(ctx context.Context, path string, register func(*grpc.Server)) (err e
 		return fmt.Errorf("auth service: %w", err)
 	}
 	defer func() { err = errors.Join(err, socket.Release()) }()
-	server := grpc.NewServer(grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
+	server := grpc.NewServer(grpc.MaxRecvMsgSize(maxMessage),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
 	register(server)
 	defer context.AfterFunc(ctx, server.Stop)()
 	if err := server.Serve(socket); err != nil && !errors.Is(err, grpc.ErrServerStopped) {

@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/proxy/authservice"
 	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/waf"
 	"aether.io/aether/internal/proxy/xds"
 )
 
@@ -85,8 +86,12 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return fmt.Errorf("write the bootstrap: %w", err)
 	}
+	firewall, err := waf.New(waf.Config{})
+	if err != nil {
+		return err
+	}
 	auth, err := authservice.New(authservice.Config{
-		Socket: bootstrap.AuthSocket(socket), CallSocket: bootstrap.CallSocket(p.AdminSocket()), Secret: server.Secret,
+		Socket: bootstrap.AuthSocket(socket), CallSocket: bootstrap.CallSocket(p.AdminSocket()), Secret: server.Secret, Firewall: firewall,
 		Log: slog.New(slog.NewTextHandler(cmp.Or(c.Log, io.Discard), nil)),
 	})
 	if err != nil {
