@@ -159,7 +159,7 @@ func exitCodes(t *testing.T, tr tree) names {
 	}
 	if tr.since("0.3.0") {
 		write(t, filepath.Join(dir, "ingress.yaml"), fixture.Ingress("shop", "/"))
-		write(t, filepath.Join(dir, "firewall.yaml"), fixture.Ingress("shop", "/", "enable-modsecurity=true"))
+		write(t, filepath.Join(dir, "firewall.yaml"), fixture.Ingress("shop", "/", "modsecurity-snippet=SecRule"))
 		lines = append(lines,
 			"aetherctl analyze ingress.yaml",
 			"aetherctl analyze firewall.yaml",

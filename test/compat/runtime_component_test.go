@@ -65,7 +65,7 @@ func (s standalone) observe(t *testing.T, tr tree, in *instance.Instance) names 
 		command("aetherctl ca status", "--state-dir state")
 	}
 	if tr.since("0.3.0") {
-		write(t, filepath.Join(s.dir, "ingress.yaml"), fixture.Ingress("shop", "/", "enable-modsecurity=true"))
+		write(t, filepath.Join(s.dir, "ingress.yaml"), fixture.Ingress("shop", "/", "modsecurity-snippet=SecRule"))
 		command("aetherctl analyze ingress.yaml", "")
 		command("aetherctl bundle", "--state-dir state -f "+filepath.Join(t.TempDir(), "bundle.tar.gz"))
 	}

@@ -61,7 +61,7 @@ var plainNginx = set(`
 	auth-tls-verify-depth auth-type backend-protocol canary canary-by-cookie canary-by-header canary-weight canary-weight-total
 	client-body-buffer-size cors-allow-credentials cors-allow-headers cors-allow-methods cors-allow-origin cors-expose-headers
 	cors-max-age custom-http-errors default-backend denylist-source-range enable-access-log enable-cors enable-global-auth
-	enable-modsecurity force-ssl-redirect from-to-www-redirect limit-burst-multiplier limit-connections limit-rpm limit-rps
+	enable-modsecurity enable-owasp-core-rules force-ssl-redirect from-to-www-redirect limit-burst-multiplier limit-connections limit-rpm limit-rps
 	load-balance permanent-redirect permanent-redirect-code preserve-trailing-slash proxy-body-size proxy-buffer-size
 	proxy-buffering proxy-connect-timeout proxy-http-version proxy-next-upstream proxy-read-timeout proxy-request-buffering
 	proxy-send-timeout proxy-ssl-name proxy-ssl-secret proxy-ssl-server-name proxy-ssl-verify relative-redirects rewrite-target

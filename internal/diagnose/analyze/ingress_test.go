@@ -80,7 +80,7 @@ func TestIngressVerdicts(t *testing.T) {
 		"a canary":                       {nginx() + anIngress("next", "nginx", `canary: "true"`, `canary-weight: "5"`), "identical identical", ""},
 		"an unknown annotation":          {nginx("colour: red"), "identical", "AET2303"},
 		"a difference":                   {nginx(`limit-rate: "5"`), "different", "AET2302"},
-		"a firewall and a difference":    {nginx(`limit-rate: "5"`, `enable-modsecurity: "true"`), "unsupported", "AET2301 AET2302"},
+		"a firewall and a difference":    {nginx(`limit-rate: "5"`, `modsecurity-snippet: "SecRule ARGS x deny"`), "unsupported", "AET2301 AET2302"},
 		"an invalid manifest":            {strings.Replace(nginx(), "Prefix", "Suffix", 1), "unsupported", "AET0002"},
 		"a class of ingress-nginx":       {anIngress("shop", "public") + fmt.Sprintf(class, "k8s.io/ingress-nginx"), "identical", ""},
 		"a class of another controller":  {anIngress("shop", "public") + fmt.Sprintf(class, "example.com/other"), "", "AET2310"},

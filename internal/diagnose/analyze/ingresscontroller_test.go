@@ -34,7 +34,7 @@ func TestControllerDecidesTheVerdictOfAnIngress(t *testing.T) {
 		"another prefix":      {"--annotations-prefix=example.org", "", "auth-type: digest", "identical"},
 		"an ignored snippet":  {"", "annotations-risk-level: Critical", "server-snippet: 'deny all;'", "identical"},
 		"a forbidden snippet": {"", "", "server-snippet: 'deny all;'", "unsupported: server-snippet"},
-		"a firewall":          {"", "enable-modsecurity: 'true'", "ssl-redirect: 'true'", "unsupported: the controller's data[enable-modsecurity]"},
+		"a firewall":          {"", "enable-modsecurity: 'true', modsecurity-snippet: SecRule", "ssl-redirect: 'true'", "unsupported: the controller's data[modsecurity-snippet]"},
 		"a block list before break": {
 			"", "block-referers: spam, allow-snippet-annotations: 'true', annotations-risk-level: Critical", "configuration-snippet: 'rewrite /a /b break;'", "identical",
 		},

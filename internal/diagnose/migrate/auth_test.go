@@ -19,6 +19,12 @@ data: {global-auth-url: "http://sso.auth.svc/", no-auth-locations: /ping, no-tls
 	expect(t, got, []string{"noAuthPaths:", "noTLSRedirectPaths:", "public: true", "must pass global-auth-url as well"}, []string{"satisfy: Any"})
 }
 
+func TestModSecurityBecomesAnInspectionPolicy(t *testing.T) {
+	annotations := map[string]string{"enable-modsecurity": "true", "enable-owasp-core-rules": "true", "modsecurity-snippet": "SecRuleEngine On\nSecRuleRemoveById 942100"}
+	_, got := convert(t, config(t), oneIngress("web", annotations, "/"))
+	expect(t, got, []string{"kind: InspectionPolicy", "mode: Enforce", "id: 942100", "inspects no responses"}, []string{"# error"})
+}
+
 func TestCopiedAddressListIsNoAlternative(t *testing.T) {
 	annotations := map[string]string{"satisfy": "any", "enable-global-auth": "false", "auth-type": "basic", "auth-secret": "users"}
 	input := oneIngress("web", annotations, "/") + `---

@@ -227,7 +227,7 @@ func TestControllerSettings(t *testing.T) {
 		"an unknown variable":        {[]edit{flags("--configmap=$(OTHER)/a")}, unknown, "no value for $(OTHER)", "kind: IngressClass"},
 		"no ConfigMap":               {[]edit{without(settingsPart)}, unknown, "office/edge-controller are unknown", "kind: IngressClass"},
 		"no Service":                 {[]edit{without(servicePart)}, unknown, "whether its address is internal", "# error"},
-		"a lost restriction":         {[]edit{keys("enable-modsecurity: 'true'")}, analyze.Unsupported, "--ignore-key", "backendRefs"},
+		"a lost restriction":         {[]edit{keys("plugins: guard")}, analyze.Unsupported, "--ignore-key", "backendRefs"},
 		"a published address":        {[]edit{flags("--publish-status-address=192.0.2.1")}, same, "publishAddresses:\n  - 192.0.2.1", "# error"},
 		"a malformed address":        {[]edit{flags("--publish-status-address=a_b")}, differs, "neither an IP address", "publishAddresses:"},
 		"the host's network":         {[]edit{{"containers:", "hostNetwork: true\n      containers:"}}, differs, "sharedProxy.hostPorts.https=443", "# error"},

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
@@ -64,6 +65,9 @@ func (r *rule) close() {
 
 // restricts reports whether a rule denies some of its requests.
 func restricts(r *expansion.Rule) bool {
+	if deref(r.Firewall).Mode == configv1.FirewallEnforce {
+		return true
+	}
 	if r.Direct != nil && r.Direct.Status >= 400 && (r.Direct.Status != 404 || r.Name != expansion.DefaultRule) {
 		return true
 	}

@@ -198,8 +198,14 @@ func targetRef(kind object.Kind, name string) gatewayv1.LocalPolicyTargetReferen
 // policyObjects returns the policies for the routes of an Ingress.
 func (m *migration) policyObjects(in *source, routes []printedRoute) (list []object.Object) {
 	var auth []policyUse[configv1.AuthPolicySpec]
+	var firewalls []policyUse[configv1.Firewall]
 	for _, r := range routes {
 		auth = addTargets(auth, r.object.Name, r.rules, func(r printedRule) *configv1.AuthPolicySpec { return r.auth })
+		firewalls = addTargets(firewalls, r.object.Name, r.rules, func(r printedRule) *configv1.Firewall { return r.firewall })
+	}
+	for _, u := range firewalls {
+		p := &configv1.InspectionPolicy{Spec: configv1.InspectionPolicySpec{TargetRefs: u.targets, Firewall: u.spec}}
+		list = append(list, m.name(in, object.InspectionPolicy, in.name, p))
 	}
 	for _, u := range auth {
 		p := &configv1.AuthPolicy{Spec: *u.spec}

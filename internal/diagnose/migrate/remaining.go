@@ -85,7 +85,7 @@ func difference(before, after []expansion.Rule) (severity Severity, change strin
 		switch {
 		case was.Direct != nil && was.Direct.Status == 503:
 		case restricts(was) && !has(func(r *expansion.Rule) bool {
-			return reflect.DeepEqual(r.Auth, was.Auth) && reflect.DeepEqual(r.Direct, was.Direct)
+			return reflect.DeepEqual(r.Auth, was.Auth) && reflect.DeepEqual(r.Firewall, was.Firewall) && reflect.DeepEqual(r.Direct, was.Direct)
 		}):
 			return Error, "removes restrictions from"
 		case has(func(r *expansion.Rule) bool {

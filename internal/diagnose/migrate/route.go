@@ -30,8 +30,9 @@ const (
 // printedRule is a rule of an HTTPRoute, with its policies.
 type printedRule struct {
 	gatewayv1.HTTPRouteRule
-	auth    *configv1.AuthPolicySpec
-	traffic *trafficv1.TrafficPolicySpec
+	auth     *configv1.AuthPolicySpec
+	traffic  *trafficv1.TrafficPolicySpec
+	firewall *configv1.Firewall
 }
 
 // printedRoute is an HTTPRoute, with the policies of its rules.
@@ -77,7 +78,7 @@ func (m *migration) rule(r *rule) printedRule {
 	if r.site.closed || r.site.ingress.closed || r.Direct == nil && r.Redirect == nil && !r.forwards() && len(deref(r.Traffic).Redirects) == 0 {
 		r.close()
 	}
-	out := printedRule{auth: m.authPolicy(r), traffic: r.trafficPolicy()}
+	out := printedRule{auth: m.authPolicy(r), traffic: r.trafficPolicy(), firewall: r.Firewall}
 	out.Filters, out.BackendRefs = r.filters(), m.backendRefs(r)
 	out.Filters = append(out.Filters, m.mirrorFilters(r)...)
 	for _, own := range r.matches {

@@ -253,7 +253,7 @@ func TestBadInput(t *testing.T) {
 		"harmless":  {"configuration-snippet", "access_log off;", "SettingIgnored metadata.annotations[configuration-snippet]: line 1: access_log has no effect", "a /x"},
 		"body":      {"configuration-snippet", "\nsub_filter a b;", "BehaviorDiffers metadata.annotations[configuration-snippet]: line 1: sub_filter", "a /x"},
 		"range":     {"whitelist-source-range", "127.0.0.1/8,10.0.0.0/33", `"10.0.0.0/33" is not an IP address or a CIDR`, "503"},
-		"firewall":  {"enable-modsecurity", "true", "no web application firewall", "503"},
+		"firewall":  {"modsecurity-snippet", "SecRule ARGS x deny", "no custom rules", "503"},
 		"digest":    {"auth-type", "digest", "use basic", "503"},
 		"foreign":   {"auth-tls-secret", "other/ca", "must name a Secret in namespace default", "503"},
 		"ca":        {"auth-tls-secret", "default/absent", "Secret default/absent does not exist", "503"},

@@ -30,6 +30,7 @@ func TestSettings(t *testing.T) {
 		{"a check has its method and return parameter", checkOptions},
 		{"a preflight response has the listed names", corsLists},
 		{"a header's value selects a canary", canaryValue},
+		{"ModSecurity's settings configure the firewall", modSecurity},
 		{"endpoints take turns, or follow a key", balancing},
 		{"retries can be turned off", retriesOff},
 		{"the send timeout and the rate per minute apply", slowLimits},
@@ -91,6 +92,14 @@ func canaryValue(t *testing.T, r *rig) {
 	for value, want := range (values{"blue": "b /", "always": "a /"}) {
 		r.expect(t, request{url: "http://team.test/", headers: values{"x-team": value}}, want)
 	}
+}
+
+func modSecurity(t *testing.T, r *rig) {
+	settings := values{"enable-modsecurity": "true", "enable-owasp-core-rules": "true"}
+	detecting := annotated("detecting", settings)
+	settings["modsecurity-snippet"] = "SecRuleEngine On\nSecRuleRemoveById 920440"
+	r.apply(t, detecting, annotated("enforcing", settings))
+	r.expectAll(t, values{"http://detecting.test/.env": "a /.env", "http://enforcing.test/.env": "403", "http://enforcing.test/a.bak": "a /a.bak"})
 }
 
 func balancing(t *testing.T, r *rig) {

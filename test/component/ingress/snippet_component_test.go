@@ -231,7 +231,7 @@ func classDenials(t *testing.T, r *rig) {
 	}
 	snippets := values{"configuration-snippet": "rewrite ^/api/(.*) /$1 break;", "server-snippet": "location = /ping { return 200; }"}
 	r.apply(t, converted("blocking", values{"block-user-agents": "~*bot", "block-referers": "spam", "server-snippet": `more_set_headers "X-Site: eu"; server_tokens off;`}),
-		converted("closed", values{"enable-modsecurity": "true"}),
+		converted("closed", values{"enable-modsecurity": "true", "modsecurity-snippet": "SecRule ARGS x deny"}),
 		ingress{name: "blocking", class: "blocking", annotations: snippets}.String(), ingress{name: "closed", class: "closed", annotations: snippets}.String())
 	for target, want := range (values{"/api/x": "a /x", "/ping": "200", "/": "a /"}) {
 		r.expectAll(t, values{"http://blocking.test" + target: want, "http://closed.test" + target: "503"})

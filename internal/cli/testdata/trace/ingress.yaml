@@ -71,7 +71,7 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: firewall
-  annotations: {nginx.ingress.kubernetes.io/enable-modsecurity: "true"}
+  annotations: {nginx.ingress.kubernetes.io/modsecurity-snippet: "SecRule ARGS x deny"}
 spec:
   rules:
   - host: "*.example.com"

@@ -67,7 +67,7 @@ metadata:
   name: firewall
   namespace: shop
   annotations:
-    nginx.ingress.kubernetes.io/enable-modsecurity: "true"
+    nginx.ingress.kubernetes.io/modsecurity-snippet: "SecRule ARGS x deny"
 spec:
   ingressClassName: nginx
   rules:

@@ -97,7 +97,7 @@ func TestCatalogDecidesTheFindingsOfAnnotations(t *testing.T) {
 		"canary=true enable-modsecurity=true":         report.ReasonSettingIgnored,
 		"colour=red":                                  report.ReasonSettingIgnored,
 		"enable-modsecurity=off":                      "",
-		"enable-modsecurity=true":                     report.ReasonUnsupportedSetting,
+		"modsecurity-snippet=SecRule":                 report.ReasonUnsupportedSetting,
 		"auth-proxy-set-headers=headers":              "",
 
 		check + "auth-proxy-set-headers=headers":                   report.ReasonUnsupportedSetting,

@@ -64,6 +64,8 @@ func appliedAnnotations() []settingGroup {
 		group(Converted, `proxy-connect-timeout`, "limits each connection attempt, to at most 120 s").testedBy("connectTimeout"),
 		group(Converted, `service-upstream`, "connects to the cluster IP of a Service outside the mesh").testedBy("serviceAddresses"),
 		group(Converted, `mirror-target mirror-host`, "sends a copy of each request").testedBy("mirrors"),
+		group(Converted, `enable-modsecurity enable-owasp-core-rules modsecurity-snippet`,
+			"configures the firewall; custom rules are unsupported").testedBy("modSecurity"),
 
 		group(Partial, `load-balance=round_robin`, "the number of active requests selects the endpoint, and not its latency").testedBy("balancing"),
 	}
@@ -94,7 +96,6 @@ func otherAnnotations() []settingGroup {
 			"TLS to backends has fixed versions and cipher suites, and no setting for the length of a chain").onlyWith("proxy-ssl-secret"),
 		group(Differs, `ssl-ciphers ssl-prefer-server-ciphers`, "clients.tls.cipherSuites in the GatewayParameters decides the suites and their order for all hosts"),
 
-		group(Unsupported, `enable-modsecurity=false enable-owasp-core-rules=false modsecurity-snippet=off`, noFirewall),
 		group(Unsupported, `auth-proxy-set-headers`, "the ConfigMap is not read; set its headers in auth-snippet").onlyWith("auth-url"),
 
 		group(Unnoticed, `enable-rewrite-log modsecurity-transaction-id`, "concerns only the error log of nginx and the log of ModSecurity"),

@@ -35,6 +35,8 @@ func appliedKeys() []settingGroup {
 			global-auth-snippet global-auth-request-redirect`,
 			"becomes an AuthPolicy for the Gateway").testedBy(test),
 		group(Converted, `no-auth-locations no-tls-redirect-locations`, "becomes noAuthPaths or noTLSRedirectPaths in the IngressParameters").testedBy(test),
+		group(Converted, `enable-modsecurity enable-owasp-modsecurity-crs modsecurity-snippet`,
+			"becomes the default firewall of Ingresses; custom rules are unsupported").testedBy("TestFirewallSettings"),
 		group(Converted, `block-cidrs`, "becomes a binding AuthPolicy for the Gateway").testedBy(test),
 
 		group(Partial, `enable-brotli=false use-gzip=false`,
@@ -115,7 +117,6 @@ func differingConnectionKeys() []settingGroup {
 func otherKeys() []settingGroup {
 	return []settingGroup{
 		group(Unsupported, `bind-address=off`, "a Gateway listens on all addresses of its proxies"),
-		group(Unsupported, `enable-modsecurity=false enable-owasp-modsecurity-crs=false modsecurity-snippet=off`, noFirewall),
 		group(Unsupported, `http-snippet=off main-snippet=off`, "only location-snippet is converted"),
 		group(Unsupported, `plugins=off`, "Lua plugins are not supported"),
 

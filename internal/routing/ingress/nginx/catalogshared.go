@@ -4,7 +4,6 @@ package nginx
 const (
 	checkCookies = "the cookies of the check also accompany the error responses of the backend"
 	noCheckCache = "results are not cached, so the service gets a check for every request"
-	noFirewall   = "Aether has no web application firewall"
 )
 
 // sharedSettings returns the settings that are both an annotation and a key, and that only the catalog knows.

@@ -63,7 +63,7 @@ func ReadConfigMap(data map[string]string, fetch func(key.Name) (*corev1.ConfigM
 	r.Ingress.Dialect = configv1.IngressDialectNginx
 	for _, step := range []func(){
 		r.permissions, r.defaults, r.buffering, r.retryNonIdempotent, r.redirectEdit, r.hsts, r.blocks, r.proxies, r.headers,
-		r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.exemptions, r.checkKeys,
+		r.serverSnippet, r.locationSnippet, r.connections, r.compression, r.globalAuth, r.exemptions, r.firewall, r.checkKeys,
 	} {
 		step()
 	}
@@ -185,11 +185,16 @@ func (r *configReader) redirectEdit() {
 			pair[name] = value
 		}
 	}
-	usable := r.try("proxy-redirect-from", pair) != nil
+	r.addDefaults("proxy-redirect-from", pair)
+}
+
+// addDefaults adds default annotations if they are usable together, and reports their findings at a key.
+func (r *configReader) addDefaults(reportAt string, annotations map[string]string) {
+	usable := r.try(reportAt, annotations) != nil
 	if !usable {
 		return
 	}
-	for name, value := range pair {
+	for name, value := range annotations {
 		r.Ingress.DefaultAnnotations = put(r.Ingress.DefaultAnnotations, name, value)
 	}
 }

@@ -40,7 +40,7 @@ func TestConfigMapReportsKeysThatAreNotConverted(t *testing.T) {
 		{"keep-alive", "long", report.ReasonBehaviorDiffers},
 		{"add-headers", "edge/missing", report.ReasonBehaviorDiffers},
 		{"no-such-key", "1", report.ReasonBehaviorDiffers},
-		{"enable-modsecurity", "true", report.ReasonUnsupportedSetting},
+		{"enable-modsecurity", "true", report.ReasonBehaviorDiffers},
 		{"server-snippet", `more_set_headers "X-Site: eu";`, report.ReasonBehaviorDiffers},
 		{"server-snippet", `more_set_headers "X-Site: eu"; deny all;`, report.ReasonUnsupportedSetting},
 		{"server-snippet", `add_header X-Site eu always;`, report.ReasonBehaviorDiffers},

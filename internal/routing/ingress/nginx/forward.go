@@ -92,6 +92,7 @@ func (x *run) backendRule(s state) expansion.Rule {
 	}
 	r := expansion.Rule{Backends: []expansion.Backend{b}, HTTP2: in.upstream.http2, Policies: x.policies(in)}
 	r.Traffic = new(*in.traffic)
+	r.Firewall = s.at.firewall()
 	r.Upstream = in.upstream.connection
 	r.Upstream.Mirror = x.mirror(s)
 	if _, own := in.defaultBackend(); s.at.kind == fallsBack && !own { // the class's default backend speaks plain HTTP

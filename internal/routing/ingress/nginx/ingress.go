@@ -12,6 +12,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	"k8s.io/utils/ptr"
 
+	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/hostname"
@@ -55,6 +56,8 @@ type Ingress struct {
 	enclosing    enclosing
 	canary       *canary
 
+	firewall, classFirewall *configv1.Firewall
+
 	passwordNamespace string // that of auth-secret, if it is another
 
 	host *hostSettings // nil if there are none
@@ -86,6 +89,7 @@ func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Pro
 	}
 	r.readPaths()
 	r.readAccess()
+	r.readFirewall()
 	r.readTraffic()
 	in.intercepts, in.headersFrom = r.intercepts(), r.headersFrom()
 	r.checkSignInPages()
