@@ -42,6 +42,7 @@ data:
   resource.customizations.health.gateway.networking.k8s.io_BackendTLSPolicy: *health
   resource.customizations.health.config.aether.io_TrafficPolicy: *health
   resource.customizations.health.config.aether.io_AuthPolicy: *health
+  resource.customizations.health.config.aether.io_InspectionPolicy: *health
   resource.customizations.health.config.aether.io_AccessPolicy: *health
   resource.customizations.health.config.aether.io_EgressPolicy: *health
   resource.customizations.health.config.aether.io_MeshConfig: *health

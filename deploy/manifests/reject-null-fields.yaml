@@ -1,4 +1,4 @@
-# Makes "kubectl apply" fail for an AuthPolicy, AccessPolicy or EgressPolicy with a null field, as server-side apply does.
+# Makes "kubectl apply" fail for an AuthPolicy, InspectionPolicy, AccessPolicy or EgressPolicy with a null field, as server-side apply does.
 # kubectl drops such a field, and only its annotation still shows it. See docs/reference/empty-fields.md.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -9,7 +9,7 @@ spec:
     resourceRules:
     - apiGroups: [config.aether.io]
       apiVersions: [v1]
-      resources: [authpolicies, accesspolicies, egresspolicies]
+      resources: [authpolicies, accesspolicies, egresspolicies, inspectionpolicies]
       operations: [CREATE, UPDATE]
   variables:
   - name: applied

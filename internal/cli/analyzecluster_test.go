@@ -75,11 +75,12 @@ func TestAnalyzeClusterWithLimitedPermissions(t *testing.T) {
 		gateway + "referencegrants":    nil,
 		gateway + "httproutes": {`{"apiVersion":"gateway.networking.k8s.io/v1","kind":"HTTPRoute","metadata":{"name":"shop","namespace":"default"},
 			"spec":{"parentRefs":[{"name":"web"}],"rules":[{"backendRefs":[{"name":"shop","port":80},{"name":"none","port":80}]}]}}`},
-		"/apis/config.aether.io/v1/gatewayparameters": nil,
-		"/apis/config.aether.io/v1/authpolicies":      nil,
-		"/apis/config.aether.io/v1/accesspolicies":    nil,
-		"/apis/config.aether.io/v1/trafficpolicies":   nil,
-		"/apis/config.aether.io/v1/meshconfigs":       {`{"apiVersion":"config.aether.io/v1","kind":"MeshConfig","metadata":{"name":"default","namespace":"default"},"spec":{"proxy":{"traceSampleRate":0.5}}}`},
+		"/apis/config.aether.io/v1/gatewayparameters":  nil,
+		"/apis/config.aether.io/v1/authpolicies":       nil,
+		"/apis/config.aether.io/v1/inspectionpolicies": nil,
+		"/apis/config.aether.io/v1/accesspolicies":     nil,
+		"/apis/config.aether.io/v1/trafficpolicies":    nil,
+		"/apis/config.aether.io/v1/meshconfigs":        {`{"apiVersion":"config.aether.io/v1","kind":"MeshConfig","metadata":{"name":"default","namespace":"default"},"spec":{"proxy":{"traceSampleRate":0.5}}}`},
 	}
 	out, status, err := execute(t, "", "analyze", "-A", "--kubeconfig", apiServer(t, lists))
 	if status != 1 {

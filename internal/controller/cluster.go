@@ -88,12 +88,12 @@ func (k *cluster) setupSource() error {
 	if err != nil {
 		return err
 	}
-	policyRecord, err := sourcekube.NewAuthPolicyRecord(k.client, types.NamespacedName{Namespace: namespace, Name: cakube.BundleName})
+	policyRecords, err := sourcekube.NewPolicyRecords(k.client, types.NamespacedName{Namespace: namespace, Name: cakube.BundleName})
 	if err != nil {
 		return err
 	}
 	objects, err := sourcekube.New(sourcekube.Config{
-		Client: k.client, Namespaces: cfg.Namespaces, Class: cfg.GatewayClass, Pods: cfg.Mesh, AuthPolicyRecord: policyRecord,
+		Client: k.client, Namespaces: cfg.Namespaces, Class: cfg.GatewayClass, Pods: cfg.Mesh, PolicyRecords: policyRecords,
 		Withheld: types.NamespacedName{Namespace: namespace, Name: cfg.CASecret},
 		Pinned: func(id object.Key) bool {
 			return id == k.collectorCAKey() || id == routingworkload.RemovalKey(namespace) || id.Kind == object.ConfigMap && id.Name == trustbundle.Name

@@ -142,6 +142,8 @@ func (g *generator) object(k object.Key) object.Object {
 		}}
 	case object.AuthPolicy:
 		return g.authPolicy(m)
+	case object.InspectionPolicy:
+		return g.inspectionPolicy(m)
 	case object.AccessPolicy:
 		return &configv1.AccessPolicy{ObjectMeta: m, Spec: configv1.AccessPolicySpec{Allow: []configv1.AccessRule{{
 			From: []configv1.AccessSource{{Namespace: pick(g, g.namespace(), "other")}},

@@ -29,6 +29,7 @@ var plainFields = set(`
 	idle listFormat methods minVersion notMethods notPaths paths pattern per realm redirectScheme requestHeaders responseHeaders routeScopes sameSite
 	scopes serverName source strictTransportSecurity trustedCIDRs unit upgrades userHeader
 	noAuthPaths noTLSRedirectPaths satisfy signInParameter clientHeader curves maxVersion onInvalidMessage proxyProtocol.version
+	largerBodies processor.response
 
 	addressType addresses appProtocol clusterIP clusterIPs externalIPs externalName externalTrafficPolicy internalTrafficPolicy
 	ipFamilies ipFamilyPolicy loadBalancerClass loadBalancerIP loadBalancerSourceRanges port sessionAffinity targetPort

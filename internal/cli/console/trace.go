@@ -161,7 +161,7 @@ func summarize(r *trace.Result) badge {
 	case r.Verdict == trace.Unknown:
 		return badge{warning, "The mesh may deny the call"}
 	case slices.ContainsFunc(r.Policies, func(p trace.Policy) bool { return p.Restricts }):
-		return badge{good, "The request reaches a backend if it passes the policies"}
+		return badge{neutral, "The request reaches a backend if it passes the policies"}
 	}
 	return badge{good, "The request reaches a backend"}
 }

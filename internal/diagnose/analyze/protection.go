@@ -95,7 +95,7 @@ func (a *analysis) protectionInput(documents []Document) protection.Input {
 	}
 	for _, f := range a.findings {
 		k, _ := object.ParseKey(f.Object) // No policy has the zero key.
-		if k.Kind == object.AuthPolicy && f.Severity == code.Error && !strings.HasPrefix(f.Path, "spec.targetRefs") {
+		if (k.Kind == object.AuthPolicy || k.Kind == object.InspectionPolicy) && f.Severity == code.Error && !strings.HasPrefix(f.Path, "spec.targetRefs") {
 			in.Unusable[k] = true
 		}
 	}

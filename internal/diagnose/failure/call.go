@@ -75,7 +75,7 @@ func Explain(c Call, o Objects) Explanation {
 			q.pod = p
 		}
 	}
-	for _, step := range []func() Explanation{q.byClient, q.byFirewall, q.byPolicy, q.byRoute, q.byBackend} {
+	for _, step := range []func() Explanation{q.byClient, q.byFirewall, q.byPolicy, q.byProcessor, q.byRoute, q.byBackend} {
 		if e := step(); e.Cause != "" {
 			return e
 		}

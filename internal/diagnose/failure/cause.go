@@ -20,6 +20,7 @@ const (
 	PlaintextRefused Cause = "PlaintextRefused"
 	AuthDenied       Cause = "AuthDenied"
 	AuthUnavailable  Cause = "AuthUnavailable"
+	ProcessorFailed  Cause = "ProcessorFailed"
 	RateLimited      Cause = "RateLimited"
 	LimitReached     Cause = "LimitReached"
 

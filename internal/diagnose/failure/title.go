@@ -17,6 +17,7 @@ var titles = map[Cause]string{
 	PlaintextRefused:        "a pod refuses a caller outside the mesh",
 	AuthDenied:              "authentication rejects requests",
 	AuthUnavailable:         "authentication is unavailable",
+	ProcessorFailed:         "a processor or the firewall failed",
 	RateLimited:             "a rate limit rejects requests",
 	LimitReached:            "a limit on connections or requests is reached",
 	FirewallDenied:          "the firewall rejects requests",

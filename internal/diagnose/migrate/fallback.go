@@ -40,6 +40,8 @@ func denialOf(o object.Object) object.Object {
 	switch o := o.(type) {
 	case *configv1.AuthPolicy:
 		return DenyRequests(o.Namespace, o.Spec.TargetRefs...)
+	case *configv1.InspectionPolicy:
+		return DenyRequests(o.Namespace, o.Spec.TargetRefs...)
 	case *configv1.AccessPolicy:
 		denial := DenyCalls(o.Namespace, o.Spec.PodSelector)
 		denial.Spec.Mode = o.Spec.Mode

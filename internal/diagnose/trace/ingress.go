@@ -241,8 +241,8 @@ func (a *attempt) isCanary(k object.Key) bool {
 
 // inlinePolicy describes the settings that an Ingress has in place of a policy.
 func (a *attempt) inlinePolicy(rule selectedRule, p route.AppliedPolicy) Policy {
-	out := Policy{Object: policyName(p), Detail: "settings of an " + string(object.AuthPolicy)}
-	if p.Policy.Kind != object.AuthPolicy {
+	out := Policy{Object: policyName(p), Detail: "settings of an " + string(p.Policy.Kind)}
+	if p.Policy.Kind != object.AuthPolicy && p.Policy.Kind != object.InspectionPolicy {
 		out.Detail = "settings of a " + string(p.Policy.Kind)
 	}
 	if rule.Origin.Kind == object.IngressParameters {

@@ -31,7 +31,10 @@ func (a *attempt) addPolicies(rule selectedRule) {
 		}
 		out.Restricts, out.Omitted = p.Restricts && !denied, strings.Join(p.Omitted, ", ")
 		a.Policies = append(a.Policies, out)
-		if p.RedirectsFirst {
+		switch {
+		case p.Policy.Kind == object.InspectionPolicy && !denied:
+			a.noteInspections(p, rule)
+		case p.RedirectsFirst:
 			a.note("the rule only redirects to HTTPS, so %s asks for no credentials here", out.Object)
 		}
 	}

@@ -46,10 +46,21 @@ func endpointTags() []*statsv3.Config_Tag {
 	}
 }
 
+const responseDetails = "%RESPONSE_CODE_DETAILS%"
+
+// details cuts the details of a Gateway's responses, because a processor can set them. Only CEL can do that, and it
+// keeps their spaces.
+func (l liveTags) details() string {
+	if l.caller.GetName() == TagGateway {
+		return "%CEL(response.code_details):1000%"
+	}
+	return responseDetails
+}
+
 // reasonTags cuts the text of FailureHeader, because a backend outside the mesh can set it.
-func reasonTags() []*statsv3.Config_Tag {
+func reasonTags(details string) []*statsv3.Config_Tag {
 	return []*statsv3.Config_Tag{
-		tag(TagDetails, "%RESPONSE_CODE_DETAILS%"), tag(TagVersion, "%UPSTREAM_PROTOCOL%"),
+		tag(TagDetails, details), tag(TagVersion, "%UPSTREAM_PROTOCOL%"),
 		tag(TagPeerFailure, "%DYNAMIC_METADATA("+peerFailureFilter+":"+peerFailureKey+"):200%"),
 	}
 }
@@ -67,7 +78,7 @@ func detailLogger(p *wire.Packer, name string, tags []*statsv3.Config_Tag, condi
 
 // requestDetails returns the loggers of a connection manager. flow has the tags of the caller, the route and the cluster.
 func (l liveTags) requestDetails(p *wire.Packer, flow []*statsv3.Config_Tag) []*accesslogv3.AccessLog {
-	logs := []*accesslogv3.AccessLog{detailLogger(p, LiveErrors, slices.Concat(flow, l.result(), endpointTags(), reasonTags()), mayHaveFailed())}
+	logs := []*accesslogv3.AccessLog{detailLogger(p, LiveErrors, slices.Concat(flow, l.result(), endpointTags(), reasonTags(l.details())), mayHaveFailed())}
 	if len(l.outside) == 0 {
 		byEndpoint := append(endpointTags(), tag(TagCluster, "%UPSTREAM_CLUSTER%"))
 		logs = append(logs, detailLogger(p, LiveEndpoints, append(byEndpoint, statusTags()...)))

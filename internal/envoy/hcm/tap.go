@@ -55,7 +55,7 @@ func (l liveTags) tapLogger(p *wire.Packer) *accesslogv3.AccessLog {
 		TapMethod: "%REQ(:METHOD)%", TapEndpoint: "%UPSTREAM_REMOTE_ADDRESS%", TapFirewall: firewallResult, TapFirewallRules: firewallRules,
 		TapTarget: "%FILTER_STATE(" + targetFilter + ":PLAIN)%", l.tapCaller.GetName(): l.tapCaller.GetValueFormat(),
 	}
-	for _, t := range slices.Concat(routeTags(), l.result(), endpointTags(), reasonTags()) {
+	for _, t := range slices.Concat(routeTags(), l.result(), endpointTags(), reasonTags(responseDetails)) {
 		formats[t.GetName()] = t.GetValueFormat()
 	}
 	lines := TapFields()

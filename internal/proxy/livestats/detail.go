@@ -68,6 +68,7 @@ func Outcome(values map[string]string) (outcome.Endpoint, outcome.Result) {
 }
 
 func reason(flags, details string) outcome.Reason {
+	details = strings.ReplaceAll(details, " ", "_")
 	return outcome.Reason{Flags: redact.Text(flags, maxDetailText), Details: redact.Text(details, maxDetailText)}
 }
 

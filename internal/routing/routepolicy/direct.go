@@ -50,12 +50,12 @@ func (p *Policies) Direct(c *incremental.Node, t policy.Target, gw key.Name) Dir
 // PortPolicy returns the record for a policy that [Policies.Direct] has returned for a Service port.
 func (p *Policies) PortPolicy(c *incremental.Node, k object.Key) *meshv1.PortPolicy {
 	o, _, _ := store.Lookup[object.Object](p.config.Entries, c, k)
-	return p.config.Kinds.find(k.Kind).PortPolicy(o)
+	return p.config.Kinds.Find(k.Kind).PortPolicy(o)
 }
 
 // compileDirect compiles a policy that exists, unless the target does not support all its settings.
 func (p *Policies) compileDirect(c *incremental.Node, at usage, t policy.Target) (out compiled) {
-	kind, schema := p.config.Kinds.find(at.Policy.Kind), p.schemas[at.Policy.Kind]
+	kind, schema := p.config.Kinds.Find(at.Policy.Kind), p.schemas[at.Policy.Kind]
 	o, _, _ := store.Lookup[object.Object](p.config.Entries, c, at.Policy)
 	out.declaration = schema.read(o)
 	unsupported := slices.DeleteFunc(schema.names(out.Fields), func(name string) bool { return slices.Contains(kind.DirectSettings[t.Object.Kind], name) })
@@ -74,7 +74,7 @@ func (p *Policies) compileDirect(c *incremental.Node, at usage, t policy.Target)
 
 // unsupported returns the problem of a usable policy with settings that a layer 4 route does not support.
 func (p *Policies) unsupported(c *incremental.Node, at usage, t policy.Target) condition.Problem {
-	if p.config.Kinds.find(at.Policy.Kind).DirectSettings[t.Object.Kind] == nil || !p.compiled.Get(c, at).usable() {
+	if p.config.Kinds.Find(at.Policy.Kind).DirectSettings[t.Object.Kind] == nil || !p.compiled.Get(c, at).usable() {
 		return condition.Problem{}
 	}
 	return directProblem(p.compileDirect(c, at, t))

@@ -73,7 +73,7 @@ const (
 // precedence describes the settings that a policy replaces or cannot apply. The note names its own settings
 // that more specific policies replace.
 func (p *Policies) precedence(c *incremental.Node, k object.Key, o object.Object) (remarks []condition.Problem, note string) {
-	kind, s := p.config.Kinds.find(k.Kind), p.schemas[k.Kind]
+	kind, s := p.config.Kinds.Find(k.Kind), p.schemas[k.Kind]
 	relations := map[relation]fieldSet{}
 	var lost fieldSet
 	var winners []string

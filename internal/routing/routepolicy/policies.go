@@ -22,14 +22,15 @@ import (
 // Kinds is a list of policy kinds.
 type Kinds []Kind
 
-func (ks Kinds) find(name object.Kind) Kind {
+// Find returns a kind, which must be in the list.
+func (ks Kinds) Find(name object.Kind) Kind {
 	return ks[slices.IndexFunc(ks, func(k Kind) bool { return k.Kind == name })]
 }
 
 // Tuning returns the cluster settings of one or more policies of a kind. Each setting comes from the first
 // policy that has it. get looks up a policy, which may be inline.
 func (ks Kinds) Tuning(get func(object.Key) (object.Object, bool), policies []object.Key) envoy.Tuning {
-	kind := ks.find(policies[0].Kind)
+	kind := ks.Find(policies[0].Kind)
 	merged, exists := get(policies[0])
 	if !exists {
 		return envoy.Tuning{}
@@ -142,7 +143,7 @@ func (p *Policies) attach(c *incremental.Node, k object.Key) none {
 	}
 	p.byNamespace.Put(c, k.Namespace, k, none{})
 	as := attachment{Created: o.GetCreationTimestamp().Unix(), Binding: p.schemas[k.Kind].read(o).Binding}
-	for _, t := range p.config.Kinds.find(k.Kind).ResolveTargets(o) {
+	for _, t := range p.config.Kinds.Find(k.Kind).ResolveTargets(o) {
 		p.byTarget.Put(c, t.Object, k, none{})
 		if t.Object.Kind == object.Service {
 			p.Services.Put(c, key.NameOf(t.Object), k, none{})
@@ -188,7 +189,7 @@ func (p *Policies) compilePart(c *incremental.Node, at part) compiled {
 	if !exists || !whole.usable() {
 		return whole
 	}
-	kind := p.config.Kinds.find(at.Policy.Kind)
+	kind := p.config.Kinds.Find(at.Policy.Kind)
 	rest := p.schemas[kind.Kind].with(o, at.Omitted, kind.New())
 	out := p.translate(c, at.usage, rest, nil)
 	out.declaration, out.Retuned = whole.declaration, out.Tuned && !reflect.DeepEqual(kind.Tuning(rest), kind.Tuning(o))
@@ -203,7 +204,7 @@ func (p *Policies) compilePart(c *incremental.Node, at part) compiled {
 // translate calls [Kind.Compile], and names the chains.
 func (p *Policies) translate(c *incremental.Node, at usage, o object.Object, inline *Inline) compiled {
 	var out compiled
-	kind := p.config.Kinds.find(at.Policy.Kind)
+	kind := p.config.Kinds.Find(at.Policy.Kind)
 	out.Effect = kind.Compile(o, Env{config: p.config, node: c, group: kind.Resource.Group, at: at, out: &out, inline: inline})
 	if !out.usable() {
 		return compiled{Effect: Effect{Invalid: out.Invalid, Refs: out.Refs}, Referenced: out.Referenced}

@@ -30,7 +30,7 @@ type Location struct {
 // Evaluate returns the input for a policy's status. A target that has a problem and no Gateway is its own
 // ancestor, so that a misspelled name does not go unnoticed.
 func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, locate func(*incremental.Node, policy.Target) Location) policy.Result {
-	kind := p.config.Kinds.find(k.Kind)
+	kind := p.config.Kinds.Find(k.Kind)
 	out := policy.Result{Generation: o.GetGeneration(), Message: "the policy is attached", Gateways: map[key.Name]policy.Verdict{}}
 	for i, t := range kind.ResolveTargets(o) {
 		found := locate(c, t)

@@ -234,7 +234,7 @@ func unsupportedRelease(def *apiextensionsv1.CustomResourceDefinition) string {
 
 // watchCRDs watches CRDs until ctx is done.
 func (s *Source) watchCRDs(ctx context.Context, d *crdWatcher) error {
-	if err := s.awaitPolicyCRD(ctx); err != nil {
+	if err := s.awaitPolicyCRDs(ctx); err != nil {
 		return fmt.Errorf("watch CRDs: %w", err)
 	}
 	client, err := s.client(apiextensionsv1.SchemeGroupVersion, false)

@@ -11,6 +11,8 @@ import (
 	coreac "k8s.io/client-go/applyconfigurations/core/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
+
+	"aether.io/aether/internal/model/object"
 )
 
 // EpochAnnotation is the ConfigMap annotation that stores the epoch as a decimal number.
@@ -31,9 +33,14 @@ func NewEpochStore(config *rest.Config, at types.NamespacedName) (EpochStore, er
 	return newAnnotation(config, at, EpochAnnotation, epochManager)
 }
 
-// NewAuthPolicyRecord is like [NewEpochStore] for Config.AuthPolicyRecord.
-func NewAuthPolicyRecord(config *rest.Config, at types.NamespacedName) (EpochStore, error) {
-	return newAnnotation(config, at, AuthPoliciesAnnotation, "aether-controller-auth-policies")
+// NewPolicyRecords is like [NewEpochStore] for Config.PolicyRecords.
+func NewPolicyRecords(config *rest.Config, at types.NamespacedName) ([]PolicyRecord, error) {
+	auth, err := newAnnotation(config, at, AuthPoliciesAnnotation, "aether-controller-auth-policies")
+	if err != nil {
+		return nil, err
+	}
+	inspection, err := newAnnotation(config, at, InspectionPoliciesAnnotation, "aether-controller-inspection-policies")
+	return []PolicyRecord{{object.AuthPolicy, AuthPoliciesAnnotation, auth}, {object.InspectionPolicy, InspectionPoliciesAnnotation, inspection}}, err
 }
 
 func newAnnotation(config *rest.Config, at types.NamespacedName, key, manager string) (EpochStore, error) {

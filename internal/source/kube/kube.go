@@ -51,8 +51,8 @@ type Config struct {
 	// Epochs stores the watermark epoch. If nil, the epoch is 0 and etcd restores are not detected.
 	Epochs EpochStore
 	Stale  time.Duration // defaults to DefaultStale
-	// AuthPolicyRecord, if set, remembers that AuthPolicies were in use. The source then does not sync without their CRD.
-	AuthPolicyRecord EpochStore
+	// PolicyRecords keep the source from syncing without the CRD of policies that were in use.
+	PolicyRecords []PolicyRecord
 	// Withheld optionally names the CA Secret. Its data is discarded, so that a reference to it cannot
 	// send the CA key to a proxy.
 	Withheld types.NamespacedName
@@ -81,7 +81,7 @@ type Source struct {
 	epochs   EpochStore
 	seen     func(object.Key, object.Object)
 	lastGood *lastGood
-	guard    *policyGuard // may be nil
+	guards   []*policyGuard
 	stale    time.Duration
 	log      *slog.Logger
 	now      func() time.Time
@@ -126,14 +126,15 @@ func New(c Config) (*Source, error) {
 			return nil, fmt.Errorf("register source metrics: %w", err)
 		}
 	}
-	var guard *policyGuard
-	if c.AuthPolicyRecord != nil {
-		guard = &policyGuard{store: c.AuthPolicyRecord, used: run.NewSignal()}
+	var guards []*policyGuard
+	for _, record := range c.PolicyRecords {
+		guard := &policyGuard{PolicyRecord: record, used: run.NewSignal()}
+		guards = append(guards, guard)
 		c.OnObject = guard.observing(c.OnObject)
 	}
 	return &Source{
 		config: c.Client, scheme: scheme, kinds: restrict(all, c.Namespaces, c.Class), batcher: in, epochs: c.Epochs, seen: c.OnObject,
-		lastGood: &lastGood{store: c.LastGood}, guard: guard, stale: c.Stale, log: c.Log, now: c.Now,
+		lastGood: &lastGood{store: c.LastGood}, guards: guards, stale: c.Stale, log: c.Log, now: c.Now,
 	}, nil
 }
 
@@ -174,8 +175,8 @@ func (s *Source) Run(ctx context.Context, sink func(context.Context, source.Batc
 		s.batcher.invalidateEpoch()
 		running.Go(func() { s.runEpochSync(ctx) })
 	}
-	if s.guard != nil {
-		running.Go(func() { s.recordPolicyUse(ctx) })
+	for _, guard := range s.guards {
+		running.Go(func() { s.recordPolicyUse(ctx, guard) })
 	}
 	failed := make(chan error, 1) // the CRD watch stops early only if its client cannot be created
 	running.Go(func() { failed <- s.watchCRDs(ctx, d) })

@@ -71,6 +71,7 @@ var crdFiles = []string{
 	"charts/crds/templates/config.aether.io_egresspolicies.yaml",
 	"charts/crds/templates/config.aether.io_authpolicies.yaml",
 	"charts/crds/templates/config.aether.io_trafficpolicies.yaml",
+	"charts/crds/templates/config.aether.io_inspectionpolicies.yaml",
 }
 
 // configuration renders the page of CRD fields.

@@ -27,8 +27,8 @@ func authPolicies() []Code {
 			From:    []Condition{{object.AuthPolicy, "ResolvedRefs", ""}},
 		},
 		{
-			ID: AuthPolicyGap, Severity: Warning, Title: "an AuthPolicy does not protect the TLS, TCP and UDP listeners of its target",
-			Meaning: "An AuthPolicy checks only HTTP and gRPC requests. Every client that reaches the Gateway can use its TLS, TCP and UDP listeners, even if the policy has clientIP.",
+			ID: AuthPolicyGap, Severity: Warning, Title: "a policy does not protect the TLS, TCP and UDP listeners of its target",
+			Meaning: "An AuthPolicy or InspectionPolicy checks only HTTP and gRPC requests. Every client that reaches the Gateway can use its TLS, TCP and UDP listeners, even if the policy has clientIP.",
 			Fix:     "If those listeners may be open, name each HTTP and HTTPS listener with sectionName. Otherwise move them to another Gateway, and restrict it with service.loadBalancerSourceRanges in GatewayParameters.",
 		},
 		{

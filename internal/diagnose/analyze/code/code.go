@@ -81,7 +81,7 @@ func (c Code) Example() (wrong, right string) {
 
 // All returns all codes, sorted by ID.
 func All() []Code {
-	out := slices.Concat(reading(), migrations(), gateways(), routes(), namespaceChecks(), effects(), mesh(), ingresses(), ingressControllers(), policies(), accessPolicies(), accessRules(), plaintextPorts(), egressBoundary(), egressHostnames(), routePolicies(), authPolicies(), accessChecks(), trafficSettings(), meshConfigs())
+	out := slices.Concat(reading(), migrations(), gateways(), routes(), namespaceChecks(), effects(), mesh(), ingresses(), ingressControllers(), policies(), accessPolicies(), accessRules(), plaintextPorts(), egressBoundary(), egressHostnames(), routePolicies(), authPolicies(), accessChecks(), trafficSettings(), inspectionPolicies(), meshConfigs())
 	slices.SortFunc(out, func(a, b Code) int { return cmp.Compare(a.ID, b.ID) })
 	return out
 }

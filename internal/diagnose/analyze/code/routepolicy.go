@@ -15,25 +15,24 @@ const (
 
 // routePolicies returns the codes for policies on Gateways and routes.
 func routePolicies() []Code {
-	const accepted, traffic, auth = "Accepted", configv1.KindTrafficPolicy, configv1.KindAuthPolicy
 	return []Code{
 		{
 			ID: "AET3301", Severity: Error, Title: "the target of a policy does not exist",
 			Meaning: "The Gateway, ListenerSet, route or Service does not exist in the policy's namespace, or has no listener, rule or port with the given name. The policy still applies to its other targets.",
 			Fix:     "Correct the name or sectionName in targetRefs, or move the policy to the namespace of its target.",
-			From:    []Condition{{traffic, accepted, string(gatewayv1.PolicyReasonTargetNotFound)}, {auth, accepted, string(gatewayv1.PolicyReasonTargetNotFound)}},
+			From:    ofRoutePolicies(gatewayv1.PolicyReasonTargetNotFound),
 		},
 		{
 			ID: "AET3302", Severity: Error, Title: "another policy of the same kind has the same target",
 			Meaning: "Neither policy is binding, so only the older one applies to that target. If both have the same creation time, the first by name applies.",
 			Fix:     "Combine the two policies, or give each a different sectionName.",
-			From:    []Condition{{traffic, accepted, string(gatewayv1.PolicyReasonConflicted)}, {auth, accepted, string(gatewayv1.PolicyReasonConflicted)}},
+			From:    ofRoutePolicies(gatewayv1.PolicyReasonConflicted),
 		},
 		{
 			ID: "AET3303", Severity: Error, Title: "a TrafficPolicy is invalid or cannot apply to its target",
 			Meaning: "The policy has a value that Aether cannot apply, or its target does not support the policy or one of its settings. The policy is ignored, and traffic is served without it. If it has backendTLS, directResponse, redirects or rewrites, requests to its targets get 500 instead. With proxyProtocol, their connections are closed.",
 			Fix:     "Correct the field named in the message.",
-			From:    []Condition{{traffic, accepted, ""}},
+			From:    []Condition{{configv1.KindTrafficPolicy, "Accepted", ""}},
 		},
 		{
 			ID: PolicyDropsChecks, Severity: Warning, Title: "an AuthPolicy turns off checks of a less specific policy",
@@ -43,12 +42,21 @@ func routePolicies() []Code {
 		{
 			ID: PolicyReplaces, Severity: Info, Title: "a policy replaces settings of a less specific policy",
 			Meaning: "The named settings of the less specific policy do not apply to this policy's targets.",
-			Fix:     "If that is not intended, set merge: true in this policy and leave those settings out, or set binding: true in the less specific policy.",
+			Fix:     "If that is not intended, leave those settings out and, in an AuthPolicy or TrafficPolicy, set merge: true. Or set binding: true in the less specific policy.",
 		},
 		{
 			ID: PolicyOverridden, Severity: Warning, Title: "a binding policy overrides a setting or an exemption",
 			Meaning: "No other policy can replace or lift the settings of a policy with binding: true. This policy's other settings still apply.",
 			Fix:     "Remove the setting or the exemption, or ask the owner of the binding policy to change it.",
 		},
+	}
+}
+
+// ofRoutePolicies returns the condition Accepted of each kind, with a reason.
+func ofRoutePolicies(reason gatewayv1.PolicyConditionReason) []Condition {
+	return []Condition{
+		{configv1.KindTrafficPolicy, "Accepted", string(reason)},
+		{configv1.KindAuthPolicy, "Accepted", string(reason)},
+		{configv1.KindInspectionPolicy, "Accepted", string(reason)},
 	}
 }

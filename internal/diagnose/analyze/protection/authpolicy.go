@@ -9,26 +9,28 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
 )
 
-func (f *finder) indexAuthPolicies() {
-	f.authPolicies = map[target][]object.Key{}
+// indexPolicies returns the route policies of a kind by their targets, oldest first.
+func (f *finder) indexPolicies(name object.Kind) map[target][]object.Key {
+	kind := routing.RoutePolicyKinds().Find(name)
+	index := map[target][]object.Key{}
 	for k, o := range f.Objects {
-		p, is := o.(*configv1.AuthPolicy)
-		if !is {
+		if k.Kind != name {
 			continue
 		}
-		for _, ref := range p.Spec.TargetRefs {
-			t := target{Object: object.Key{Kind: object.Kind(ref.Kind), Namespace: k.Namespace, Name: string(ref.Name)}, Section: string(ptr.Deref(ref.SectionName, ""))}
-			f.authPolicies[t] = append(f.authPolicies[t], k)
+		for _, t := range kind.ResolveTargets(o) {
+			index[t] = append(index[t], k)
 		}
 	}
-	for _, keys := range f.authPolicies {
+	for _, keys := range index {
 		slices.SortFunc(keys, func(a, b object.Key) int {
 			return cmp.Or(f.Objects[a].GetCreationTimestamp().Compare(f.Objects[b].GetCreationTimestamp().Time), a.Compare(b))
 		})
 	}
+	return index
 }
 
 // enforced returns the usable AuthPolicies of a site, without the settings that more specific ones replace. It repeats

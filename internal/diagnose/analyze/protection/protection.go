@@ -22,7 +22,7 @@ type Input struct {
 	Foreign    []*foreign.Object
 	Complete   bool                // No Gateway, route or policy exists outside the input.
 	Served     map[object.Key]bool // Served holds Aether's Gateways, ListenerSets and routes.
-	Unusable   map[object.Key]bool // Unusable holds the AuthPolicies that cannot be enforced.
+	Unusable   map[object.Key]bool // Unusable holds the AuthPolicies and InspectionPolicies that cannot be enforced.
 	Classes    map[string]foreign.Product
 	Namespaces []Namespace
 	Pods       []Pod
@@ -89,6 +89,7 @@ type finder struct {
 	outcomes map[Outcome][]object.Key
 
 	attached         []attachedPolicy
+	inspections      map[target][]object.Key
 	authPolicies     map[target][]object.Key
 	served, unserved []listener
 	istio            foreign.IstioMesh

@@ -54,7 +54,8 @@ func (f *finder) checkRoutes() {
 	if len(f.attached)+len(f.istioPolicies)+len(f.istioGateways) == 0 {
 		return
 	}
-	f.indexAuthPolicies()
+	f.authPolicies = f.indexPolicies(object.AuthPolicy)
+	f.inspections = f.indexPolicies(object.InspectionPolicy)
 	for k := range f.Objects {
 		if f.Served[k] {
 			f.served = append(f.served, f.listenersOf(k)...)

@@ -1,20 +1,47 @@
 package envoygateway
 
+import (
+	"slices"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/model/object"
+)
+
 type extensionSpec struct {
 	attachment `json:",inline"`
 
-	ExtProc       raw `json:"extProc" unsupported:"Aether has no external processing"`
-	Wasm          raw `json:"wasm" unsupported:"Aether runs no Wasm modules, and has no web application firewall"`
-	DynamicModule raw `json:"dynamicModule" unsupported:"Aether loads no dynamic modules, and has no web application firewall"`
-	Lua           raw `json:"lua" unsupported:"Aether runs no Lua scripts"`
+	ExtProc       []extProc `json:"extProc"`
+	Wasm          raw       `json:"wasm" unsupported:"Aether runs no Wasm modules, and has no web application firewall"`
+	DynamicModule raw       `json:"dynamicModule" unsupported:"Aether loads no dynamic modules, and has no web application firewall"`
+	Lua           raw       `json:"lua" unsupported:"Aether runs no Lua scripts"`
 }
 
-// placeExtension denies the targets of an extension, because its code may be an access check.
+// placeExtension converts an EnvoyExtensionPolicy for one site. An extension that it cannot convert makes the site deny
+// all requests, because its code may be an access check.
 func (c *converter) placeExtension(e effective, at site) {
-	if e.valid {
-		e.Differs("spec", "has no extensions, but cannot exempt its targets from the denial that replaces a less specific policy")
+	if !e.valid {
+		e.Unsupported("spec", "an extension may check access, so its targets deny all requests; if it checks none, remove it from the input")
+		deny(e, at)
 		return
 	}
-	e.Unsupported("spec", "an extension may check access, so its targets deny all requests; if it checks none, leave the AuthPolicy out")
-	deny(e, at)
+	e.Fallback(migrate.DenyRequests(at.Namespace, at.ref()))
+	in := specOf[extensionSpec](e)
+	b := &authBuilder{effective: e, c: c, at: at, kind: object.InspectionPolicy}
+	out := configv1.InspectionPolicySpec{TargetRefs: []targetRef{at.ref()}}
+	out.Processor = b.convertProcessors(in.ExtProc)
+	if e.merges && at.section != "" {
+		b.fail("spec.mergeType", "a rule would inherit from its route instead of its Gateway; list its extensions without mergeType")
+	}
+	if !e.merges && at.Kind != object.Gateway && c.hasExtension(func(other effective) bool { return !other.valid }) {
+		e.Differs("spec", "cannot exempt its targets from the denial that replaces a less specific policy")
+	}
+	if !b.failed && (out.Processor != nil || out.Firewall != nil) {
+		e.Add(object.InspectionPolicy, e.nameAt(at), &configv1.InspectionPolicy{Spec: out})
+	}
+}
+
+// hasExtension reports whether an attached EnvoyExtensionPolicy meets a condition.
+func (c *converter) hasExtension(matches func(effective) bool) bool {
+	return slices.ContainsFunc(c.extensions.targets, func(t target) bool { return matches(effective{source: c.extensions.byTarget[t]}) })
 }

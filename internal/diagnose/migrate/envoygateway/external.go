@@ -33,7 +33,7 @@ type externalAuth struct {
 	BodyToExtAuth raw `json:"bodyToExtAuth" unsupported:"a check never includes the request body"`
 }
 
-// backendCluster names a service that a SecurityPolicy calls.
+// backendCluster names a service that a policy calls.
 type backendCluster struct {
 	BackendRef      *clusterRef  `json:"backendRef"`
 	BackendRefs     []clusterRef `json:"backendRefs"`
@@ -120,9 +120,9 @@ func (b *authBuilder) endpoint(field string, in backendCluster) (out gatewayv1.B
 		b.allowExternalNames(field)
 	}
 	if b.c.granted(object.Key{Kind: b.Key.Kind, Namespace: ref.From}, old) {
-		b.Grant(object.AuthPolicy, b.at.Namespace, to.name.Object(object.Service))
+		b.Grant(b.kind, b.at.Namespace, to.name.Object(object.Service))
 	} else {
-		b.Differs(field, "the input has no ReferenceGrant for %s; requests get 500 until one allows the AuthPolicy", old)
+		b.Differs(field, "the input has no ReferenceGrant for %s; requests get 500 until one allows the %s", old, b.kind)
 	}
 	return to.ref(b.at.Namespace)
 }

@@ -46,11 +46,12 @@ func (s securitySpec) independentOf(base securitySpec) bool {
 	return !overlaps && (s.JWT != nil || !s.Authorization.checksClaims()) && (base.JWT != nil || !base.Authorization.checksClaims())
 }
 
-// authBuilder converts a SecurityPolicy for one site.
+// authBuilder converts a SecurityPolicy or an EnvoyExtensionPolicy for one site.
 type authBuilder struct {
 	effective
 	c      *converter
 	at     site
+	kind   object.Kind // The result has this kind.
 	out    configv1.AuthPolicySpec
 	failed bool
 }
@@ -63,7 +64,7 @@ func (b *authBuilder) fail(field, format string, args ...any) {
 
 func (c *converter) placeSecurity(e effective, at site) {
 	e.Fallback(migrate.DenyRequests(at.Namespace, at.ref()))
-	b := &authBuilder{effective: e, c: c, at: at, failed: !e.valid}
+	b := &authBuilder{effective: e, c: c, at: at, kind: object.AuthPolicy, failed: !e.valid}
 	if e.base != nil && !e.base.valid {
 		b.fail("spec.mergeType", "%s cannot be converted", e.base.Key)
 	}

@@ -100,13 +100,14 @@ type Backend struct {
 	Hosts     []string `json:"hosts,omitempty"`  // serve TLS with a certificate for these hosts
 	Authority string   `json:"authority,omitempty"`
 	Clients   string   `json:"clients,omitempty"` // require client certificates from this CA
-	Role      string   `json:"role,omitempty"`    // run Authorizer or OIDCProvider instead of an echo server
+	Role      string   `json:"role,omitempty"`    // run Authorizer, OIDCProvider or Processor instead of an echo server
 	Body      string   `json:"body,omitempty"`    // respond to every request with this text
 }
 
 // The roles of a Backend. Package authserver describes them.
 const (
 	Authorizer   = "authorizer"
+	Processor    = "processor"
 	OIDCProvider = "oidc"
 )
 
@@ -231,7 +232,7 @@ func (d *Document) checkNames() error {
 		}
 	}
 	for name, b := range d.Backends {
-		if !slices.Contains([]string{"", Authorizer, OIDCProvider}, b.Role) {
+		if !slices.Contains([]string{"", Authorizer, OIDCProvider, Processor}, b.Role) {
 			return fmt.Errorf("backend %s: role %q is unknown", name, b.Role)
 		}
 		if len(b.Hosts) == 0 && b.Authority == "" && b.Clients == "" {

@@ -39,7 +39,7 @@ func TestTheSourceWaitsForTheCRDOfUsedAuthPolicies(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				in, guard := newBatcher(0, time.Now), &policyGuard{store: &tt.record}
+				in, guard := newBatcher(0, time.Now), &policyGuard{PolicyRecord: PolicyRecord{object.AuthPolicy, AuthPoliciesAnnotation, &tt.record}}
 				installed, done := make(chan struct{}), make(chan struct{})
 				go func() {
 					defer close(done)
@@ -68,9 +68,11 @@ func TestTheSourceWaitsForTheCRDOfUsedAuthPolicies(t *testing.T) {
 
 func TestTheFirstAuthPolicyIsRecorded(t *testing.T) {
 	var record useRecord
-	s := &Source{guard: &policyGuard{store: &record, used: run.NewSignal()}, log: slog.New(slog.DiscardHandler)}
-	s.guard.observing(nil)(object.Key{Kind: object.AuthPolicy}, nil)
-	if s.recordPolicyUse(t.Context()); record.used != 1 {
+	guard := &policyGuard{PolicyRecord: PolicyRecord{Kind: object.AuthPolicy, Store: &record}, used: run.NewSignal()}
+	s := &Source{log: slog.New(slog.DiscardHandler)}
+	guard.observing(nil)(object.Key{Kind: object.AuthPolicy}, nil)
+	s.recordPolicyUse(t.Context(), guard)
+	if record.used != 1 {
 		t.Errorf("the record is %d, want 1", record.used)
 	}
 }

@@ -12,20 +12,30 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// AuthPoliciesAnnotation is the ConfigMap annotation that is 1 once the installation has had an AuthPolicy.
-const AuthPoliciesAnnotation = "config.aether.io/uses-auth-policies"
+// Each of these ConfigMap annotations is 1 once the installation has had a policy of its kind.
+const (
+	AuthPoliciesAnnotation       = "config.aether.io/uses-auth-policies"
+	InspectionPoliciesAnnotation = "config.aether.io/uses-inspection-policies"
+)
 
-// policyGuard keeps the source from starting without the AuthPolicy CRD once policies have been in use.
-// Deleting the CRD deletes the policies, so a restart would make their routes public.
-type policyGuard struct {
-	store EpochStore // holds 1 after the first policy
-	used  run.Signal
+// PolicyRecord remembers that the policies of a kind were in use.
+type PolicyRecord struct {
+	Kind       object.Kind
+	Annotation string
+	Store      EpochStore // It holds 1 after the first policy.
 }
 
-// observing returns a Config.OnObject that notes AuthPolicies, and then calls next unless it is nil.
+// policyGuard keeps the source from starting without a CRD once its policies have been in use.
+// Deleting the CRD deletes the policies, so a restart would make their routes public.
+type policyGuard struct {
+	PolicyRecord
+	used run.Signal
+}
+
+// observing returns a Config.OnObject that notes the policies, and then calls next unless it is nil.
 func (g *policyGuard) observing(next func(object.Key, object.Object)) func(object.Key, object.Object) {
 	return func(k object.Key, o object.Object) {
-		if k.Kind == object.AuthPolicy {
+		if k.Kind == g.Kind {
 			g.used.Send()
 		}
 		if next != nil {
@@ -58,7 +68,7 @@ func (g *policyGuard) obstacle(ctx context.Context, exists func(context.Context)
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	switch used, err := g.store.Load(ctx); {
+	switch used, err := g.Store.Load(ctx); {
 	case err == nil && used == 0:
 		return ""
 	case crdErr != nil:
@@ -66,40 +76,43 @@ func (g *policyGuard) obstacle(ctx context.Context, exists func(context.Context)
 	case err != nil:
 		return fmt.Sprintf("is not installed, and the record of its use cannot be read: %v", err)
 	}
-	return "is not installed, but AuthPolicies were in use, so their routes would become public; install the CRD and apply the policies, " +
-		"or remove the annotation " + AuthPoliciesAnnotation + " from the trust bundle ConfigMap to continue without them"
+	return "is not installed, but its policies were in use, so their routes would become public; install the CRD and apply the policies, " +
+		"or remove the annotation " + g.Annotation + " from the trust bundle ConfigMap to continue without them"
 }
 
-// recordPolicyUse waits for the first AuthPolicy and stores that fact. It returns then, or when ctx is done.
-func (s *Source) recordPolicyUse(ctx context.Context) {
+// recordPolicyUse waits for the first policy and stores that fact. It returns then, or when ctx is done.
+func (s *Source) recordPolicyUse(ctx context.Context, g *policyGuard) {
 	select {
 	case <-ctx.Done():
 		return
-	case <-s.guard.used:
+	case <-g.used:
 	}
 	retry := backoff.Exact(minBackoff, maxBackoff)
 	for {
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
-		err := s.guard.store.Save(attempt, 1)
+		err := g.Store.Save(attempt, 1)
 		cancel()
 		if err == nil || retry.Wait(ctx) != nil {
 			return
 		}
 		if retry.Failures() == 1 {
-			s.log.Warn("cannot record that AuthPolicies are in use; will retry", logkey.Error, err)
+			s.log.Warn("cannot record that policies are in use; will retry", logkey.Object, g.Kind, logkey.Error, err)
 		}
 	}
 }
 
-// awaitPolicyCRD applies the guard, if there is one. It fails only if a client cannot be created.
-func (s *Source) awaitPolicyCRD(ctx context.Context) error {
-	i := slices.IndexFunc(s.kinds, func(k kind) bool { return k.Name == object.AuthPolicy })
-	if s.guard == nil || i < 0 {
-		return nil
+// awaitPolicyCRDs applies the guards. It fails only if a client cannot be created.
+func (s *Source) awaitPolicyCRDs(ctx context.Context) error {
+	for _, g := range s.guards {
+		i := slices.IndexFunc(s.kinds, func(k kind) bool { return k.Name == g.Kind })
+		if i < 0 {
+			continue
+		}
+		exists, err := s.crdCheck(s.kinds[i])
+		if err != nil {
+			return err
+		}
+		g.await(ctx, s.batcher, s.kinds[i].crdName(), exists)
 	}
-	exists, err := s.crdCheck(s.kinds[i])
-	if err == nil {
-		s.guard.await(ctx, s.batcher, s.kinds[i].crdName(), exists)
-	}
-	return err
+	return nil
 }

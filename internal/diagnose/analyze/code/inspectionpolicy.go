@@ -1,0 +1,21 @@
+package code
+
+import "aether.io/aether/internal/model/object"
+
+// inspectionPolicies returns the codes that only InspectionPolicies have.
+func inspectionPolicies() []Code {
+	return []Code{
+		{
+			ID: "AET3350", Severity: Error, Title: "an InspectionPolicy is invalid or cannot apply to its target",
+			Meaning: "If a field is invalid, or a binding policy sets another processor, requests to the policy's targets get 500 (UNAVAILABLE for a GRPCRoute). If the target carries no HTTP requests of a Gateway, the policy does not protect it.",
+			Fix:     "Correct the field named in the message.",
+			From:    []Condition{{object.InspectionPolicy, "Accepted", ""}},
+		},
+		{
+			ID: "AET3351", Severity: Error, Title: "the Service of a processor is missing or unusable",
+			Meaning: "Requests to the targets of the InspectionPolicy get 500 (UNAVAILABLE for a GRPCRoute). With failOpen, they pass without the processor.",
+			Fix:     "Create or correct the Service. A Service in another namespace needs a ReferenceGrant from InspectionPolicy.",
+			From:    []Condition{{object.InspectionPolicy, "ResolvedRefs", ""}},
+		},
+	}
+}

@@ -1,0 +1,48 @@
+package trace
+
+import (
+	"slices"
+
+	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy/route"
+	envoystage "aether.io/aether/internal/envoy/stage"
+)
+
+// noteInspections describes the firewall and the processor that a policy gives a rule.
+func (a *attempt) noteInspections(p route.AppliedPolicy, rule selectedRule) {
+	name, spec := policyName(p), a.inspectionSpec(p, rule)
+	if p.RedirectsFirst {
+		a.note("the rule only redirects to HTTPS, so %s inspects nothing here", name)
+	}
+	switch {
+	case spec.Firewall == nil || slices.Contains(p.Omitted, "firewall"):
+	case spec.Firewall.Mode == configv1.FirewallDisabled:
+		a.note("%s turns the firewall off", name)
+	case spec.Firewall.Mode == configv1.FirewallAudit:
+		a.note("the firewall of %s only reports attacks", name)
+	default:
+		a.note("the firewall of %s may reject the request; its decision is unknown", name)
+	}
+	switch {
+	case spec.Processor == nil || slices.Contains(p.Omitted, "processor"):
+	case spec.Processor.Disabled:
+		a.note("%s turns the processor off", name)
+	case !slices.ContainsFunc(rule.Chains, func(c envoystage.Chain) bool { return c.Stage == envoystage.Process }):
+		a.note("the processor of %s is skipped: %s", name, a.policyProblem(p.Policy))
+	default:
+		a.note("the processor %s may change or reject the request or its response; its decision is unknown", spec.Processor.BackendRef.Name)
+	}
+}
+
+// inspectionSpec returns the spec of a policy, which may stand for the annotations of an Ingress.
+func (a *attempt) inspectionSpec(p route.AppliedPolicy, rule selectedRule) configv1.InspectionPolicySpec {
+	if o, is := a.in.Objects[p.Policy].(*configv1.InspectionPolicy); is {
+		return o.Spec
+	}
+	for _, r := range a.expandedRules(rule.Entry) {
+		if r.Firewall != nil {
+			return configv1.InspectionPolicySpec{Firewall: r.Firewall}
+		}
+	}
+	return configv1.InspectionPolicySpec{}
+}
