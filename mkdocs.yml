@@ -76,6 +76,7 @@ nav:
           - guides/login.md
           - guides/passwords.md
           - guides/forward-auth.md
+          - guides/external-processing.md
           - guides/rate-limit.md
           - guides/ingress-nginx.md
           - guides/compare.md
@@ -140,6 +141,7 @@ nav:
           - reference/equivalents.md
       - Policies and settings:
           - reference/authpolicy.md
+          - reference/inspectionpolicy.md
           - reference/oidc.md
           - reference/trafficpolicy.md
           - reference/responses.md

@@ -3,6 +3,7 @@
 package envoy_test
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"net"
@@ -16,14 +17,17 @@ import (
 	processv3 "github.com/envoyproxy/go-control-plane/envoy/service/ext_proc/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/traffic"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -108,4 +112,22 @@ func TestStagesThatReadTheBodyRunInOrder(t *testing.T) {
 			}
 		}
 	}
+
+	outdated := freePort(t)
+	r.ads.put(ofFirstRevision(t, envoy.Listener{Name: "ns/gw/81", Address: "127.0.0.1", Port: outdated, Chains: []envoy.Chain{{Name: table, PerHost: true}}}))
+	r.awaitListener(t, outdated)
+	if got := sendRequest(t, outdated, "GET / HTTP/1.1", "Host: a.test", hcm.PolicyHeader+": 2"); got.Status != 503 {
+		t.Errorf("a connection from before these stages existed got %d, want 503", got.Status)
+	}
+}
+
+// ofFirstRevision encodes a listener that marks its requests as a draining one of version 0.3.0 does.
+func ofFirstRevision(t *testing.T, l envoy.Listener) *resource.Resource {
+	t.Helper()
+	mark := func(revision int) []byte {
+		return must.Get(proto.Marshal(&corev3.HeaderValue{Key: hcm.PolicyHeader, Value: fmt.Sprint(revision)}))(t)
+	}
+	encoded := must.Get(l.Resource())(t)
+	encoded.Payload = bytes.ReplaceAll(encoded.Payload, mark(stage.Revision), mark(1))
+	return encoded
 }

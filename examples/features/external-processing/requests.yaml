@@ -1,8 +1,11 @@
 # An InspectionPolicy lets a gRPC service change requests and responses.
 apiVersion: features.aether.io/v1
 kind: Requests
+authorities:
+- name: internal
+  configMap: default/internal-ca
 backends:
-  redactor: {role: processor}
+  redactor: {role: processor, hosts: [redactor.internal]}
 requests:
 - name: the service changes the request's body and the response's headers
   send: POST http://shop.example.com/

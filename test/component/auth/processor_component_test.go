@@ -109,6 +109,7 @@ func testProcessor(t *testing.T, r *rig) {
 		mirrored("headers", "response: Headers"),
 		mirrored("buffered", "request: BufferedBody, response: BufferedBody"),
 		mirrored("streamed", "request: StreamedBody, response: StreamedBody"),
+		mirrored("both", "request: BufferedBody")+"\n  firewall: {mode: Enforce}",
 		mirrored("impatient", "timeoutMilliseconds: 50"),
 		mirrored("optional", "timeoutMilliseconds: 50, failOpen: true"))
 	for name, test := range map[string]func(*testing.T, *rig){
@@ -116,6 +117,7 @@ func testProcessor(t *testing.T, r *rig) {
 		"it changes bodies":                          testProcessedBodies,
 		"it gets only the headers of upgrades":       testProcessedUpgrades,
 		"it cannot break the framing of responses":   testProcessedFraming,
+		"it follows the firewall":                    testProcessorWithFirewall,
 		"it fails closed":                            testProcessorFailures,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, r) })
@@ -196,6 +198,14 @@ func testProcessedFraming(t *testing.T, r *rig) {
 		conn.send(t, "GET "+host, change("responseHeaders", `"headerMutation": {`+setHeaders(headers{"content-length": "1", ":status": "204"})+`}`), "")
 		conn.send(t, "GET "+host, nil, "")
 	}
+	const streamed = `{"streamedImmediateResponse": {"headersResponse": {"headers": {"headers": [{"key": ":status", "rawValue": "MjAw"}]}}}}|` +
+		`{"streamedImmediateResponse": {"bodyResponse": {"body": "RVhUUkE=", "endOfStream": true}}}`
+	for script, want := range map[string]string{streamed: "", respond(200): "EXTRA"} {
+		_, body := r.connect(t).send(t, "GET headers.test", answer("requestHeaders", script), "")
+		if body != want {
+			t.Errorf("the answer %s gave the body %q, want %q", script, body, want)
+		}
+	}
 }
 
 func testProcessorFailures(t *testing.T, r *rig) {
@@ -218,5 +228,17 @@ func testProcessorFailures(t *testing.T, r *rig) {
 		if got.status != tt.want {
 			t.Errorf("%s with the answer %s to %s: got %d, want %d", tt.host, tt.response, tt.message, got.status, tt.want)
 		}
+	}
+}
+
+func testProcessorWithFirewall(t *testing.T, r *rig) {
+	form := headers{"Content-Type": "application/x-www-form-urlencoded"}
+	got, body := r.connect(t).send(t, "POST both.test", form, "q=secret")
+	if body != "q=*** is no secret" {
+		t.Errorf("a harmless form got %d and %q", got.status, body)
+	}
+	got, _ = r.connect(t).send(t, "POST both.test", form, "q=<script>alert(1)</script>")
+	if got.status != 403 {
+		t.Errorf("a script in a form got %d, want 403", got.status)
 	}
 }

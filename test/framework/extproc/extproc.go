@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	processv3 "github.com/envoyproxy/go-control-plane/envoy/service/ext_proc/v3"
@@ -14,7 +15,7 @@ import (
 )
 
 // ScriptPrefix starts the request headers with which a test dictates an answer. The name ends with the type of the
-// message, as in x-answer-requestbody. The value is a ProcessingResponse in JSON.
+// message, as in x-answer-requestbody. The value has ProcessingResponses in JSON, separated by "|".
 const ScriptPrefix = "x-answer-"
 
 // Redactor returns a processor that replaces the word "secret" in bodies, and marks headers with x-processed.
@@ -40,17 +41,29 @@ func (redactor) Process(stream processv3.ExternalProcessor_ProcessServer) error 
 			headers.Add(h.GetKey(), string(h.GetRawValue()))
 		}
 		kind, answer := redact(message)
-		if script := headers.Get(ScriptPrefix + kind); script != "" {
-			err = protojson.Unmarshal([]byte(script), answer)
-		}
-		if err != nil {
-			return err
-		}
-		err = stream.Send(answer)
+		err = send(stream, answer, headers.Get(ScriptPrefix+kind))
 		if err != nil {
 			return err
 		}
 	}
+}
+
+// send sends the answers of a script, or the given one if the script is empty.
+func send(stream processv3.ExternalProcessor_ProcessServer, answer *processv3.ProcessingResponse, script string) error {
+	if script == "" {
+		return stream.Send(answer)
+	}
+	for text := range strings.SplitSeq(script, "|") {
+		scripted := &processv3.ProcessingResponse{}
+		err := protojson.Unmarshal([]byte(text), scripted)
+		if err == nil {
+			err = stream.Send(scripted)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // redact returns the type of a message, and its answer.
