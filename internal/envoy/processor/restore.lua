@@ -1,4 +1,9 @@
--- Restores the method that was authorized. With CONTINUE_AND_REPLACE, Envoy exempts it from the mutation rules.
+-- Runs on the backend's side of a processor.
+local state = "aether.processor"
+
+-- With CONTINUE_AND_REPLACE, Envoy exempts the method from the mutation rules.
 function envoy_on_request(handle)
-  handle:headers():replace(":method", handle:streamInfo():dynamicMetadata():get("aether.processor").method)
+  local metadata = handle:streamInfo():dynamicMetadata()
+  handle:headers():replace(":method", metadata:get(state).method)
+  metadata:set(state, "forwarded", true)
 end
