@@ -27,7 +27,7 @@ func TestInspectionsInTraceAndAnalyze(t *testing.T) {
 		"an inherited firewall": {web, policy("Gateway", enforce) + own(processor), "default/gateway may reject"},
 		"an exemption":          {web, policy("Gateway", enforce) + own("firewall: {mode: Disabled}"), "turns the firewall off"},
 		"a binding firewall":    {web, policy("Gateway", "binding: true, "+enforce) + own("firewall: {mode: Disabled}"), "default/gateway may reject"},
-		"an invalid exemption":  {web, policy("Gateway", enforce) + own("firewall: {mode: Off}"), "500"},
+		"an invalid exemption":  {web, policy("Gateway", enforce) + own("firewall: {mode: Disabled}, processor: {backendRef: {name: a, port: 81}}"), "500"},
 		"a second processor":    {web, policy("Gateway", "binding: true, "+processor) + own(processor), "can have only one processor"},
 		"a wrong port":          {web, own("processor: {backendRef: {name: a, port: 81}}"), "500"},
 		"failing open":          {web, own("processor: {backendRef: {name: a, port: 81}, failOpen: true}"), "is skipped"},
