@@ -57,6 +57,24 @@ filter_chains:
                           '@type': type.googleapis.com/envoy.extensions.access_loggers.filters.cel.v3.ExpressionFilter
                           expression: '"content-type" in response.headers && response.headers["content-type"].startsWith("application/grpc")
                             && !response.headers["content-type"].startsWith("application/grpc-web")'
+                - metadata_filter:
+                    match_if_key_not_found: false
+                    matcher:
+                      filter: aether.firewall
+                      path:
+                      - key: result
+                      value:
+                        string_match:
+                          exact: denied
+                - metadata_filter:
+                    match_if_key_not_found: false
+                    matcher:
+                      filter: aether.firewall
+                      path:
+                      - key: result
+                      value:
+                        string_match:
+                          exact: audited
                 - runtime_filter:
                     percent_sampled:
                       numerator: 100
@@ -70,6 +88,12 @@ filter_chains:
             - key: aether.duration_ms
               value:
                 string_value: '%DURATION%'
+            - key: aether.firewall.result
+              value:
+                string_value: '%DYNAMIC_METADATA(aether.firewall:result)%'
+            - key: aether.firewall.rules
+              value:
+                string_value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
             - key: aether.request_id
               value:
                 string_value: '%REQ(X-REQUEST-ID)%'
@@ -353,7 +377,7 @@ filter_chains:
               - name: pod
                 value_format: '%UPSTREAM_METADATA(aether:pod)%'
               - name: details
-                value_format: '%RESPONSE_CODE_DETAILS%'
+                value_format: '%CEL(response.code_details):1000%'
               - name: version
                 value_format: '%UPSTREAM_PROTOCOL%'
               - name: peer_failure
@@ -480,6 +504,8 @@ filter_chains:
                 %UPSTREAM_METADATA(aether:pod)%
                 %UPSTREAM_PROTOCOL%
                 %DYNAMIC_METADATA(aether.failure:reason):200%
+                %DYNAMIC_METADATA(aether.firewall:result)%
+                %DYNAMIC_METADATA(aether.firewall:rules)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -832,6 +858,9 @@ filter_chains:
             - name: aether.policy.process
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.restore
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
             - name: aether.policy.buffer
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
@@ -983,6 +1012,21 @@ filter_chains:
                   safe_regex:
                     regex: '[^a-z]*[a-z]\C*'
           status_code: 400
+        - body:
+            inline_string: ""
+          filter:
+            or_filter:
+              filters:
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 204
+                      runtime_key: aether.local_reply.no_content
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 304
+                      runtime_key: aether.local_reply.not_modified
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -1012,6 +1056,10 @@ filter_chains:
         custom_tags:
         - tag: aether.duration_ms
           value: '%DURATION%'
+        - tag: aether.firewall.result
+          value: '%DYNAMIC_METADATA(aether.firewall:result)%'
+        - tag: aether.firewall.rules
+          value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
         - tag: aether.request_id
           value: '%REQ(X-REQUEST-ID)%'
         - tag: aether.route

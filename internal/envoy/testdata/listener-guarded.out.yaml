@@ -291,7 +291,7 @@ filter_chains:
               - name: pod
                 value_format: '%UPSTREAM_METADATA(aether:pod)%'
               - name: details
-                value_format: '%RESPONSE_CODE_DETAILS%'
+                value_format: '%CEL(response.code_details):1000%'
               - name: version
                 value_format: '%UPSTREAM_PROTOCOL%'
               - name: peer_failure
@@ -418,6 +418,8 @@ filter_chains:
                 %UPSTREAM_METADATA(aether:pod)%
                 %UPSTREAM_PROTOCOL%
                 %DYNAMIC_METADATA(aether.failure:reason):200%
+                %DYNAMIC_METADATA(aether.firewall:result)%
+                %DYNAMIC_METADATA(aether.firewall:rules)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -691,6 +693,9 @@ filter_chains:
             - name: aether.policy.process
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.restore
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
             - name: aether.policy.buffer
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
@@ -849,6 +854,21 @@ filter_chains:
                   safe_regex:
                     regex: '[^a-z]*[a-z]\C*'
           status_code: 400
+        - body:
+            inline_string: ""
+          filter:
+            or_filter:
+              filters:
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 204
+                      runtime_key: aether.local_reply.no_content
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 304
+                      runtime_key: aether.local_reply.not_modified
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -1108,7 +1128,7 @@ filter_chains:
               - name: pod
                 value_format: '%UPSTREAM_METADATA(aether:pod)%'
               - name: details
-                value_format: '%RESPONSE_CODE_DETAILS%'
+                value_format: '%CEL(response.code_details):1000%'
               - name: version
                 value_format: '%UPSTREAM_PROTOCOL%'
               - name: peer_failure
@@ -1235,6 +1255,8 @@ filter_chains:
                 %UPSTREAM_METADATA(aether:pod)%
                 %UPSTREAM_PROTOCOL%
                 %DYNAMIC_METADATA(aether.failure:reason):200%
+                %DYNAMIC_METADATA(aether.firewall:result)%
+                %DYNAMIC_METADATA(aether.firewall:rules)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -1508,6 +1530,9 @@ filter_chains:
             - name: aether.policy.process
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.restore
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
             - name: aether.policy.buffer
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
@@ -1666,6 +1691,21 @@ filter_chains:
                   safe_regex:
                     regex: '[^a-z]*[a-z]\C*'
           status_code: 400
+        - body:
+            inline_string: ""
+          filter:
+            or_filter:
+              filters:
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 204
+                      runtime_key: aether.local_reply.no_content
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 304
+                      runtime_key: aether.local_reply.not_modified
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -1932,7 +1972,7 @@ filter_chains:
               - name: pod
                 value_format: '%UPSTREAM_METADATA(aether:pod)%'
               - name: details
-                value_format: '%RESPONSE_CODE_DETAILS%'
+                value_format: '%CEL(response.code_details):1000%'
               - name: version
                 value_format: '%UPSTREAM_PROTOCOL%'
               - name: peer_failure
@@ -2059,6 +2099,8 @@ filter_chains:
                 %UPSTREAM_METADATA(aether:pod)%
                 %UPSTREAM_PROTOCOL%
                 %DYNAMIC_METADATA(aether.failure:reason):200%
+                %DYNAMIC_METADATA(aether.firewall:result)%
+                %DYNAMIC_METADATA(aether.firewall:rules)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -2332,6 +2374,9 @@ filter_chains:
             - name: aether.policy.process
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.restore
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
             - name: aether.policy.buffer
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
@@ -2490,6 +2535,21 @@ filter_chains:
                   safe_regex:
                     regex: '[^a-z]*[a-z]\C*'
           status_code: 400
+        - body:
+            inline_string: ""
+          filter:
+            or_filter:
+              filters:
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 204
+                      runtime_key: aether.local_reply.no_content
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 304
+                      runtime_key: aether.local_reply.not_modified
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
@@ -2752,7 +2812,7 @@ filter_chains:
               - name: pod
                 value_format: '%UPSTREAM_METADATA(aether:pod)%'
               - name: details
-                value_format: '%RESPONSE_CODE_DETAILS%'
+                value_format: '%CEL(response.code_details):1000%'
               - name: version
                 value_format: '%UPSTREAM_PROTOCOL%'
               - name: peer_failure
@@ -2879,6 +2939,8 @@ filter_chains:
                 %UPSTREAM_METADATA(aether:pod)%
                 %UPSTREAM_PROTOCOL%
                 %DYNAMIC_METADATA(aether.failure:reason):200%
+                %DYNAMIC_METADATA(aether.firewall:result)%
+                %DYNAMIC_METADATA(aether.firewall:rules)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -3152,6 +3214,9 @@ filter_chains:
             - name: aether.policy.process
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.restore
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
             - name: aether.policy.buffer
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
@@ -3310,6 +3375,21 @@ filter_chains:
                   safe_regex:
                     regex: '[^a-z]*[a-z]\C*'
           status_code: 400
+        - body:
+            inline_string: ""
+          filter:
+            or_filter:
+              filters:
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 204
+                      runtime_key: aether.local_reply.no_content
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 304
+                      runtime_key: aether.local_reply.not_modified
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s

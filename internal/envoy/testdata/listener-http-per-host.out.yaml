@@ -203,7 +203,7 @@ filter_chains:
               - name: pod
                 value_format: '%UPSTREAM_METADATA(aether:pod)%'
               - name: details
-                value_format: '%RESPONSE_CODE_DETAILS%'
+                value_format: '%CEL(response.code_details):1000%'
               - name: version
                 value_format: '%UPSTREAM_PROTOCOL%'
               - name: peer_failure
@@ -330,6 +330,8 @@ filter_chains:
                 %UPSTREAM_METADATA(aether:pod)%
                 %UPSTREAM_PROTOCOL%
                 %DYNAMIC_METADATA(aether.failure:reason):200%
+                %DYNAMIC_METADATA(aether.firewall:result)%
+                %DYNAMIC_METADATA(aether.firewall:rules)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -602,6 +604,9 @@ filter_chains:
             - name: aether.policy.process
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+            - name: aether.policy.restore
+              typed_config:
+                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
             - name: aether.policy.buffer
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
@@ -753,6 +758,21 @@ filter_chains:
                   safe_regex:
                     regex: '[^a-z]*[a-z]\C*'
           status_code: 400
+        - body:
+            inline_string: ""
+          filter:
+            or_filter:
+              filters:
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 204
+                      runtime_key: aether.local_reply.no_content
+              - status_code_filter:
+                  comparison:
+                    value:
+                      default_value: 304
+                      runtime_key: aether.local_reply.not_modified
       normalize_path: true
       path_with_escaped_slashes_action: KEEP_UNCHANGED
       request_headers_timeout: 10s
