@@ -135,6 +135,9 @@ func (r *rule) trafficPolicy() *trafficv1.TrafficPolicySpec {
 		}
 	}
 	r.noteLimitPage(spec)
+	if r.Traffic != nil && r.Owner == in.name {
+		spec.RateLimits = append(spec.RateLimits, in.globalLimits()...)
+	}
 	if hash := deref(spec.LoadBalancer).Hash; hash != nil && strings.HasPrefix(string(deref(hash.Name)), ":") {
 		spec.LoadBalancer = nil
 		in.note(Warning, r.Fields["loadBalancer"], "a TrafficPolicy cannot select an endpoint by the path or the host, so the default balancing applies")

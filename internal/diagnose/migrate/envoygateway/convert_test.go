@@ -173,9 +173,23 @@ func TestConvert(t *testing.T) {
 			want: []string{"type:ExtensionRef", "responds with 500"}, absent: "app-aether",
 		},
 		"limits and probes": {
-			input: shop + manifest("BackendTrafficPolicy", "shop/t", onRoute+"healthCheck: {active: {type: HTTP, timeout: 9s, http: {path: /ok}}}, rateLimit: {global: {}, "+
+			input: shop + manifest("BackendTrafficPolicy", "shop/t", onRoute+"healthCheck: {active: {type: HTTP, timeout: 9s, http: {path: /ok}}}, rateLimit: {global: {rules: [{limit: {requests: 1, unit: Year}}]}, "+
 				"local: {rules: [{clientSelectors: [{sourceCIDR: {type: Distinct, value: 0.0.0.0/0}}], limit: {requests: 5, unit: Minute}}]}}"),
 			want: []string{"requests:5,unit:Minute,per:ClientAddress", "timeout: becomes 5 s", "error: BackendTrafficPolicy/shop/t: spec.rateLimit.global"}, absent: denial,
+		},
+		"global limits": {
+			input: shop + manifest("BackendTrafficPolicy", "shop/t", onRoute+"rateLimit: {type: Global, global: {rules: ["+
+				"{clientSelectors: [{headers: [{name: x-account, type: Distinct}]}], limit: {requests: 5, unit: Day}, cost: {request: {from: Number, number: 1}}},"+
+				"{limit: {requests: 9, unit: Second}, shared: true}]}}"),
+			want:   []string{"requests:5,unit:Day,per:Header,header:x-account,shared:true", "requests:9,unit:Second,shared:true", "each route has its own count", "rateLimitStore.address"},
+			absent: "error:",
+		},
+		"global limits that would reject other requests": {
+			input: shop + manifest("BackendTrafficPolicy", "shop/t", onRoute+"rateLimit: {global: {rules: ["+
+				"{clientSelectors: [{headers: [{name: x-account, type: Distinct}], path: {value: /login}}], limit: {requests: 5, unit: Hour}},"+
+				"{limit: {requests: 5, unit: Hour}, cost: {response: {from: Metadata, metadata: {namespace: ai, key: tokens}}}},"+
+				"{limit: {requests: 5, unit: Hour}, shadowMode: true}, {limit: {requests: 0, unit: Hour}}]}}"),
+			want: []string{"rules[0].clientSelectors", "rules[1].cost", "rules[2].shadowMode", "rules[3].limit.requests"}, absent: "rateLimits:",
 		},
 		"an extension and a patch": {
 			input: shop + manifest("EnvoyExtensionPolicy", "shop/e", onRoute+"lua: [{}]") + manifest("EnvoyPatchPolicy", "infra/p", "jsonPatches: []"),
