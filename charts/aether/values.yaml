@@ -373,6 +373,20 @@ dedicatedGateways:
   # their Gateways to the shared proxies.
   enabled: true
 
+# Your Valkey or Redis, in which proxies count the rate limits that have "shared: true".
+rateLimitStore:
+  # host:port of the primary server. Include the namespace in the name of a Service. If empty, each proxy counts separately.
+  address: ""
+  # Connect with TLS, and verify the server's certificate.
+  tls: true
+  # Secret with the entries password, username, ca.crt, tls.crt and tls.key, as far as the server needs them. Shared proxies
+  # use the one in the release namespace, and dedicated proxies the one in their Gateway's namespace.
+  secretName: ""
+  # Longest time that a request waits for the server, up to 900ms.
+  timeout: 250ms
+  # Installations with the same name here, and the same namespaces, share their counts. If empty, this one has its own.
+  installation: ""
+
 # A ClusterRole that Kubernetes adds to its roles view, edit and admin.
 viewRole:
   # Let those roles read the Gateway API's and Aether's objects, which "aetherctl analyze -n" and "trace -n" need.

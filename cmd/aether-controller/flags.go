@@ -129,6 +129,7 @@ func (f *flags) register(cmd *cobra.Command) {
 		TraceExport: "Also the MeshConfig default for exporting request traces", SampleRate: "Also the MeshConfig default for the fraction of requests to trace",
 	})
 	s.StringVar(&f.common.OTLP.CASource, otlpflag.ControllerCAFlag, "", "ConfigMap in the release namespace whose ca.crt verifies the collector's certificate; if empty, use the system CA certificates")
+	registerLimitStore(s, &f.common.LimitStore)
 	s.BoolVar(&f.debug, "debug", false, "enable debug logging")
 	cmd.MarkFlagsRequiredTogether("directory", "state-dir", "stream-fd", "bootstrap-fd")
 	for _, name := range []string{
@@ -235,6 +236,7 @@ func (f *flags) check() error {
 	if err := f.common.OTLP.Check(); err != nil {
 		errs = append(errs, err)
 	}
+	errs = append(errs, checkLimitStore(f.common.LimitStore))
 	return errors.Join(errs...)
 }
 

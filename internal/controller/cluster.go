@@ -96,7 +96,8 @@ func (k *cluster) setupSource() error {
 		Client: k.client, Namespaces: cfg.Namespaces, Class: cfg.GatewayClass, Pods: cfg.Mesh, PolicyRecords: policyRecords,
 		Withheld: types.NamespacedName{Namespace: namespace, Name: cfg.CASecret},
 		Pinned: func(id object.Key) bool {
-			return id == k.collectorCAKey() || id == routingworkload.RemovalKey(namespace) || id.Kind == object.ConfigMap && id.Name == trustbundle.Name
+			return id == k.collectorCAKey() || id == routingworkload.RemovalKey(namespace) || id.Kind == object.ConfigMap && id.Name == trustbundle.Name ||
+				k.cfg.isLimitStoreSecret(id)
 		},
 		OnObject: func(id object.Key, o object.Object) {
 			k.projection.Seen(id, o)

@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/model/meshconfig"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/process/telemetry"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -48,6 +49,9 @@ type Config struct {
 	AckDeadline     time.Duration // how long a proxy may take to acknowledge an update
 
 	OTLP otlpflag.Flags // OpenTelemetry collector, and the defaults that MeshConfigs inherit
+
+	// LimitStore is the Valkey or Redis for shared rate limits. It is optional.
+	LimitStore routing.LimitStore
 
 	OnSynced func() // optional; called once, after the source's initial list is applied
 

@@ -98,7 +98,7 @@ func Run(ctx context.Context, cfg Config) error {
 		replicas: ha.NewReplicas(cfg.ReleaseNamespace, discoveryService, cfg.Hostname),
 		release:  webhook.NewReleaseConfig(cfg.ReleaseNamespace),
 	}
-	if err := inOrder(c.setupPlatform, c.setupCA, c.setupRouting, c.setupRoster, c.setupDiscovery, c.setupWebhook, c.setupRotation); err != nil {
+	if err := inOrder(c.setupPlatform, c.setupCA, c.setupRouting, c.setupLimitHealth, c.setupRoster, c.setupDiscovery, c.setupWebhook, c.setupRotation); err != nil {
 		return err
 	}
 	cfg.Telemetry.SetCASource(c.collectorRoots)

@@ -31,6 +31,7 @@ func (c *controller) setupRouting() error {
 		GatewayServices: !standalone, Standalone: standalone, SharedMemory: c.cfg.SharedProxyMemory, SharedWorkers: workers,
 		SharedListeners: c.cfg.SharedProxyListeners, SharedCertificates: c.cfg.SharedProxyCertificates, SharedOnly: c.cfg.sharedOnly(),
 		Mesh: c.cfg.mesh(), MeshMemory: c.cfg.MeshMemory, MeshHTTP: c.cfg.MeshHTTP, MeshAccess: c.cfg.MeshAccess, TrustDomain: c.cfg.meshTrustDomain(), Namespaces: c.cfg.namespaces(),
+		LimitStore:                 c.cfg.limitStore(),
 		NoPlaintextPorts:           c.cfg.NoPlaintextPorts,
 		MeshExcludedRuntimeClasses: c.cfg.MeshExcludedRuntimeClasses,
 	})

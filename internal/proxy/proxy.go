@@ -4,6 +4,7 @@
 //	                                  client ◄─ACK/NACK── xds ◄── Envoy
 //	                                  client ◄──checks─── exporthealth ──► Envoy admin API
 //	                                  client ◄──checks─── liveness ──────► Envoy workers
+//	                                  client ◄──checks─── limitstore ────► Valkey or Redis
 //	                                                      drain ─────────► Envoy admin API
 //	                                                      authservice ◄──► Envoy workers
 //	                                                      waf ◄──────────► Envoy workers
@@ -28,6 +29,7 @@ import (
 	"aether.io/aether/internal/proxy/core"
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/limitstore"
 	"aether.io/aether/internal/proxy/localsecret"
 	"aether.io/aether/internal/proxy/shed"
 	"aether.io/aether/internal/proxy/waf"
@@ -39,6 +41,8 @@ type proxy struct {
 	c       Config
 	secrets *localsecret.Applier
 	spire   *spireHealth // nil with the built-in CA
+	limits  *limitstore.Store
+	checks  joinedChecks
 	stream  *client.Client
 	drain   *drain.Drain
 }
@@ -52,6 +56,10 @@ func Run(ctx context.Context, c Config) error {
 	}
 	defer shared.Close()
 	p := &proxy{Core: shared, c: c}
+	limits, err := p.setupLimits()
+	if err != nil {
+		return err
+	}
 	secrets := p.setupSecrets()
 	if err := p.WriteBootstrap(); err != nil {
 		return err
@@ -77,7 +85,7 @@ func Run(ctx context.Context, c Config) error {
 	}
 	auth, err := authservice.New(authservice.Config{
 		Socket: bootstrap.AuthSocket(c.XDSSocket), CallSocket: bootstrap.CallSocket(c.AdminSocket), Secret: p.XDS.Secret, Firewall: firewall,
-		ForwardProxy: c.ForwardProxy, Log: c.Log, Registerer: c.Metrics,
+		ForwardProxy: c.ForwardProxy, SharedLimits: p.limits, Log: c.Log, Registerer: c.Metrics,
 	})
 	if err != nil {
 		return err
@@ -87,7 +95,7 @@ func Run(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	return run.All(ctx, c.Log, core.Grace, slices.Concat(p.Parts(), secrets, own, shedding, servers)...)
+	return run.All(ctx, c.Log, core.Grace, slices.Concat(p.Parts(), limits, secrets, own, shedding, servers)...)
 }
 
 // setupShedding returns the component that keeps Envoy within its memory limit, if it has one.
@@ -115,14 +123,14 @@ func (p *proxy) setupSecrets() []run.Part {
 	}
 	source := localsecret.NewSPIRE(localsecret.SPIREConfig{Socket: c.SPIRESocket, TrustDomain: c.SPIRETrustDomain, Identity: p.Identity, Log: c.Log})
 	p.secrets = localsecret.New(p.XDS, source, c.Log)
-	p.spire = &spireHealth{source: source, secrets: p.secrets, others: p.ExportHealth, changed: run.NewSignal()}
+	p.spire = &spireHealth{source: source, secrets: p.secrets, others: p.checks, changed: run.NewSignal()}
 	return []run.Part{{Name: "local secrets", Run: p.secrets.Run}, {Name: "SPIRE", Run: source.Run}, {Name: "SPIRE health", Run: p.spire.Run}}
 }
 
 func (p *proxy) setupStream() error {
 	started, live := time.Now(), false
 	c := p.Stream(p.c.Scope, p.secrets)
-	c.Liveness, c.ExtraChecks = p.Liveness, p.ExportHealth
+	c.Liveness, c.ExtraChecks = p.Liveness, p.checks
 	if p.spire != nil {
 		c.ExtraChecks = p.spire
 	}

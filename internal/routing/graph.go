@@ -54,6 +54,7 @@ type Config struct {
 	TrustFile     string            // path of the system CA bundle on each proxy, if any
 	System        meshconfig.System // defaults for fields that no MeshConfig sets
 	Collector     Collector
+	LimitStore    LimitStore
 	// SharedMemory limits the estimated memory that one namespace's routes use on each shared proxy,
 	// in bytes. Zero means no limit. Dedicated proxies have no quota.
 	SharedMemory int64
@@ -106,6 +107,9 @@ const (
 
 // Collector is the OpenTelemetry collector that proxies export to. The zero value disables export.
 type Collector = rtds.Collector
+
+// LimitStore is the Valkey or Redis for shared rate limits. With the zero value, each proxy counts separately.
+type LimitStore = translate.LimitStore
 
 // Status is the part of an object's status that depends only on configuration.
 type Status = report.Status
@@ -186,6 +190,7 @@ func New(c Config) (*Graph, error) {
 			WithoutPods:        c.WithoutPods,
 			System:             c.System,
 			Collector:          c.Collector,
+			LimitStore:         c.LimitStore,
 			SharedMemory:       c.SharedMemory,
 			SharedListeners:    c.SharedListeners,
 			SharedCertificates: c.SharedCertificates,

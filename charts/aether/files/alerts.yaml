@@ -87,6 +87,19 @@
   annotations:
     summary: Proxy {{ $labels.namespace }}/{{ $labels.pod }} is disconnected or not ready, so it does not serve the current configuration.
     first_step: aetherctl check --release-namespace ${NAMESPACE}
+# The controller also counts proxies of 0.3.0, and proxies also report without a controller. The ranges cover a store
+# that fails intermittently.
+- alert: AetherRateLimitsNotShared
+  expr: |
+    max(
+      max_over_time(aether_rate_limit_unshared_proxies{${RELEASE}, job="aether-controller"}[2m])
+      or max_over_time(aether_rate_limit_store_failing{${RELEASE}, job=~"aether-(shared|dedicated)-proxy"}[2m])
+    ) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: Some Aether proxies cannot use the rate limit store. Each of them admits the whole of every shared limit.
+    first_step: aetherctl status --release-namespace ${NAMESPACE}
 - alert: AetherProxiesLagging
   expr: max by (job) (coxswain_discovery_laggards{${RELEASE}, job=~"aether-(controller|registrar)"}) > 0
   for: 10m

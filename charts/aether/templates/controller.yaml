@@ -111,6 +111,20 @@ spec:
             - --webhook-configuration={{ include "aether.webhookConfiguration" . }}
             {{- end }}
             {{- end }}
+            {{- if (.Values.rateLimitStore).address }}
+            {{- $store := .Values.rateLimitStore }}
+            - --rate-limit-store={{ $store.address }}
+            - --rate-limit-store-tls={{ ne (toString $store.tls) "false" }}
+            {{- with $store.secretName }}
+            - --rate-limit-store-secret={{ . }}
+            {{- end }}
+            {{- with $store.timeout }}
+            - --rate-limit-store-timeout={{ . }}
+            {{- end }}
+            {{- with $store.installation }}
+            - --rate-limit-store-installation={{ . }}
+            {{- end }}
+            {{- end }}
             {{- include "aether.otelFlags" . | trim | nindent 12 }}
             {{- with .Values.otel.tls.caConfigMap }}
             - --otlp-ca-config-map={{ . }}

@@ -63,6 +63,7 @@ var plainNginx = set(`
 	client-body-buffer-size cors-allow-credentials cors-allow-headers cors-allow-methods cors-allow-origin cors-expose-headers
 	cors-max-age custom-http-errors default-backend denylist-source-range enable-access-log enable-cors enable-global-auth
 	enable-modsecurity enable-owasp-core-rules force-ssl-redirect from-to-www-redirect limit-burst-multiplier limit-connections limit-rpm limit-rps
+	global-rate-limit global-rate-limit-window
 	load-balance permanent-redirect permanent-redirect-code preserve-trailing-slash proxy-body-size proxy-buffer-size
 	proxy-buffering proxy-connect-timeout proxy-http-version proxy-next-upstream proxy-read-timeout proxy-request-buffering
 	proxy-send-timeout proxy-ssl-name proxy-ssl-secret proxy-ssl-server-name proxy-ssl-verify relative-redirects rewrite-target
@@ -95,6 +96,7 @@ var plainFlags = set(`
 	memory-limit mesh-config mesh-default-access mesh-domain mesh-enabled mesh-excluded-runtime-classes mesh-http mesh-memory
 	metrics-bind-address mounted-registry-dir node-ips node-name node-selector otel-enabled otlp-ca-config-map otlp-ca-file
 	otlp-endpoint otlp-server-name otlp-tls pod-ips pod-name proxy-id proxy-overlap proxy-template registrar-address
+	rate-limit-store-installation rate-limit-store-secret rate-limit-store-timeout rate-limit-store-tls
 	registrar-selector registry-backend release-name release-namespace scope shared-proxy-certificates shared-proxy-listeners
 	shared-proxy-memory shared-proxy-selector spire-admin-socket spire-trust-domain spire-workload-socket startup-taint
 	successor-timeout sync-interval timeout trace-export trace-sample-rate watch-namespaces webhook-bind-address

@@ -156,10 +156,10 @@ func (p *pod) checks() []fleet.Check {
 	return nil
 }
 
-// failedChecks returns the failed checks that affect the pod's state. Telemetry is left to "aetherctl status".
+// failedChecks returns the failed checks that affect the pod's state. Telemetry and rate limits are left to "aetherctl status".
 func (p *pod) failedChecks() []fleet.Check {
 	return slice.Filter(p.checks(), func(c fleet.Check) bool {
-		return c.State == fleet.CheckFailed && c.Name != fleet.CheckTelemetry && c.Name != fleet.CheckCaptureSets
+		return c.State == fleet.CheckFailed && c.Name != fleet.CheckTelemetry && c.Name != fleet.CheckCaptureSets && c.Name != fleet.CheckRateLimitStore
 	})
 }
 

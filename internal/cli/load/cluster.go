@@ -170,6 +170,7 @@ func (in *Input) readSettings(ctx context.Context) {
 	in.Config.ExcludedRuntimeClasses = s.ExcludedRuntimeClasses
 	in.Config.DefaultAccess = cmp.Or(in.Config.DefaultAccess, s.MeshAccess)
 	in.Config.NoPlaintextPorts = s.NoPlaintextPorts
+	in.Config.LimitStore = &s.LimitStore
 	limits := analyze.DefaultLimits() // they apply to absent flags; the controller does not start with malformed ones
 	limits.SharedOnly = s.SharedOnly
 	if memory, err := resource.ParseQuantity(s.SharedMemory); err == nil {

@@ -28,6 +28,8 @@ type Settings struct {
 
 	SharedOnly       bool // dedicatedGateways.enabled is false
 	NoPlaintextPorts bool // mesh.allowPlaintextPorts is false
+	// LimitStore is the address of the store for shared rate limits, if there is one.
+	LimitStore string
 	// The per-namespace quotas, as flag values. Empty means the default.
 	SharedMemory, SharedListeners, SharedCertificates, MeshMemory string
 }
@@ -60,6 +62,7 @@ func (i *Installation) Settings(ctx context.Context) (Settings, error) {
 	}
 	s.SharedOnly = FlagValue(controller, "--dedicated-gateways") == "false"
 	s.NoPlaintextPorts = FlagValue(controller, "--mesh-forbid-plaintext-ports") == "true"
+	s.LimitStore = FlagValue(controller, "--rate-limit-store")
 	s.SharedMemory = FlagValue(controller, "--shared-proxy-memory")
 	s.SharedListeners = FlagValue(controller, "--shared-proxy-listeners")
 	s.SharedCertificates = FlagValue(controller, "--shared-proxy-certificates")

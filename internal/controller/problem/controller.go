@@ -118,6 +118,18 @@ func (t *Tracker) SetCollector(address, message string) {
 	t.update(k, source.Problem{Severity: source.Warning, Object: name, Message: message})
 }
 
+// SetLimitStore reports that proxies cannot use the rate limit store at address. An empty message clears the problem.
+func (t *Tracker) SetLimitStore(address, message string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	k, name := topic{category: limitStore}, "RateLimitStore/"+address
+	if message == "" {
+		t.resolve(k, journal.Resolved, name+resolvedSuffix)
+		return
+	}
+	t.update(k, source.Problem{Severity: source.Warning, Object: name, Message: message})
+}
+
 // SetPersistence reports that the state in a file or ConfigMap is incomplete. Nil clears the
 // problem.
 func (t *Tracker) SetPersistence(location string, err error) {

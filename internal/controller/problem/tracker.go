@@ -31,6 +31,7 @@ const (
 	trustConflict
 	denials
 	collector
+	limitStore
 	persistence
 	manifests
 )

@@ -54,6 +54,8 @@ type Config struct {
 	DefaultAccess mesh.DefaultAccess
 	// NoPlaintextPorts means that the Helm value mesh.allowPlaintextPorts is false.
 	NoPlaintextPorts bool
+	// LimitStore is the Helm value rateLimitStore.address. It is nil if the value is unknown.
+	LimitStore *string
 	// Pods and Callers come from a cluster. PodsListed means that Pods has all that Unlisted and Partial allow.
 	Pods       []Workload
 	PodsListed bool

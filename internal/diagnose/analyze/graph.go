@@ -43,6 +43,7 @@ func (a *analysis) runGraph() error {
 		GatewayServices: !a.c.Standalone, Standalone: a.c.Standalone, Offline: !a.c.Live, WithoutPods: true, TrustFile: systemTrust, System: a.c.System,
 		SharedOnly: limits.SharedOnly, SharedMemory: limits.SharedMemory, SharedListeners: limits.SharedListeners, SharedCertificates: limits.SharedCertificates,
 		Mesh: a.c.Mesh != MeshDisabled, MeshHTTP: a.c.MeshHTTP, MeshMemory: limits.MeshMemory, TrustDomain: standInDomain,
+		LimitStore: routing.LimitStore{Address: ptr.Deref(a.c.LimitStore, "")},
 	})
 	if err != nil {
 		return fmt.Errorf("create routing graph: %w", err)

@@ -135,6 +135,8 @@ func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
 			return r.From == k && r.Path == cause.Path && (a.stubs[r.To] || a.objects[r.To] == nil && (a.rejected[r.To] || !a.wouldHave(r.To)))
 		}
 		switch {
+		case cause.Reason == routepolicy.ReasonLimitNotShared && a.c.LimitStore != nil:
+			a.reportAs(k, code.LimitNotShared, code.Warning, cause.Path, "%s", cause.Message)
 		case cause.Type == report.NoEffect:
 			a.report(k, remarkCode(cause.Reason), cause.Path, "%s", cause.Message)
 		case slices.Contains(causes[:i], cause), slices.ContainsFunc(a.refs, assumed):
@@ -156,6 +158,8 @@ func remarkCode(reason string) code.ID {
 		return code.PolicyOverridden
 	case routepolicy.ReasonNeedsHTTP:
 		return code.TrafficSettingUnused
+	case routepolicy.ReasonLimitNotShared:
+		return code.LimitNotShared
 	case routepolicy.ReasonSkippedKeys:
 		return code.AuthPolicySkippedKeys
 	}

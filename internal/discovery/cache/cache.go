@@ -287,6 +287,18 @@ func (c *Cache) Resources(s scope.Scope) []*resource.Resource {
 	return a.All()
 }
 
+// Holds reports whether the scope has a resource.
+func (c *Cache) Holds(s scope.Scope, name resource.Name) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	a := c.scopes[s]
+	if a == nil {
+		return false
+	}
+	r, _ := a.Current(name)
+	return r != nil
+}
+
 // Version returns the scope's current version, or "" if the scope does not exist.
 func (c *Cache) Version(s scope.Scope) string {
 	c.mu.Lock()

@@ -37,6 +37,9 @@ func Arrange(chains []Chain) ([]Chain, bool) {
 			if out, fits := place(join(chains, false)); fits {
 				return out, true
 			}
+			if out, fits := place(join(keepSharedCounters(chains), true)); fits {
+				return out, true
+			}
 			return place(join(chains, true))
 		}
 	}

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"slices"
 	"testing"
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
@@ -12,15 +13,31 @@ import (
 	"aether.io/aether/test/framework/must"
 )
 
-// Envoy would skip the filters behind a counter.
-func TestJoinedChainsKeepOnlyAFinalCounter(t *testing.T) {
+// countedChains returns more chains than there are stages. The given number of them have a shared counter.
+func countedChains(t *testing.T, shared int) []Chain {
+	t.Helper()
 	service := &corev3.GrpcService{TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: "c"}}}
 	var chains []Chain
-	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {
+	for i, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {
 		c := must.Get(New(Limit, &limitv3.LocalRateLimit{StatPrefix: name}))(t)
 		c.Name, c.Stateful = name, true
-		chains = append(chains, must.Get(c.WithCounter(&ratelimitv3.RateLimit{RateLimitService: &servicev3.RateLimitServiceConfig{GrpcService: service}}))(t))
+		chains = append(chains, must.Get(c.WithCounter(&ratelimitv3.RateLimit{RateLimitService: &servicev3.RateLimitServiceConfig{GrpcService: service}}, i < shared))(t))
 	}
+	return chains
+}
+
+func TestSharedCountersAreOmittedLast(t *testing.T) {
+	for shared, want := range map[int]bool{0: false, 2: false, 7: true} {
+		arranged, fits := Arrange(countedChains(t, shared))
+		if got := slices.ContainsFunc(arranged, Chain.OmitsSharedCounter); !fits || got != want {
+			t.Errorf("%d shared counters: fits is %t, and omitted is %t", shared, fits, got)
+		}
+	}
+}
+
+// Envoy would skip the filters behind a counter.
+func TestJoinedChainsKeepOnlyAFinalCounter(t *testing.T) {
+	chains := countedChains(t, 0)
 	joined, _ := Arrange(chains)
 	set := Set{Table: "table"}
 	set.Add(joined, "host")

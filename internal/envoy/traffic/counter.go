@@ -19,12 +19,17 @@ import (
 // counterTimeout is how long a request waits for an aether-proxy that does not answer. It then continues.
 const counterTimeout = time.Second
 
+// SharedLimitPrefix starts the first descriptor key of a shared limit. A proxy of 0.3.0 counts it like any other.
+const SharedLimitPrefix = "shared "
+
+func (l RateLimit) isShared() bool { return l.SharedBy != "" }
+
 // counter returns the filter that counts requests in aether-proxy, whose buckets outlive the route scope
-// (ADR 0075). It returns nil if all limits are per second.
+// (ADR 0075). It returns nil if all limits are per second and not shared.
 func counter(packer *wire.Packer, limits []RateLimit) *ratelimitv3.RateLimit {
 	var descriptors []*routev3.RateLimit
 	for i, l := range limits {
-		if l.Period > time.Second && !slices.ContainsFunc(limits[:i], l.sameBuckets) {
+		if (l.Period > time.Second || l.isShared()) && !slices.ContainsFunc(limits[:i], l.sameBuckets) {
 			descriptors = append(descriptors, l.descriptor(packer))
 		}
 	}
@@ -64,6 +69,9 @@ func (l RateLimit) descriptor(packer *wire.Packer) *routev3.RateLimit {
 	case name != "": // the service has no default bucket, so every request needs a key
 		value := fmt.Sprintf(`%[1]q in request.headers && size(request.headers[%[1]q]) <= %[2]d ? request.headers[%[1]q] : ":none"`, name, maxKeyLength)
 		limit.DescriptorKey, actions = "header "+name, append(actions, expressionAction(packer, "header", value))
+	}
+	if l.isShared() {
+		limit.DescriptorKey = SharedLimitPrefix + l.SharedBy + " " + limit.DescriptorKey
 	}
 	return &routev3.RateLimit{Actions: actions}
 }

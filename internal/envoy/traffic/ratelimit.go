@@ -3,6 +3,7 @@ package traffic
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,8 @@ type RateLimit struct {
 	ByAddress bool
 	Header    string // cannot be combined with ByAddress
 	Status    uint32 // the HTTP status for requests over the limit; 0 means 429
+	// SharedBy names the Gateway whose proxies count the limit together in the [LimitStore]. If it is empty, each counts alone.
+	SharedBy string
 }
 
 // Clients choose the keys, so these two limits bound the memory of a rate limit.
@@ -58,7 +61,7 @@ func (l RateLimit) Validate() error {
 // LimitChains returns the filters for valid limits. Those by address run before authentication, so that they
 // slow down password guessing. The others run after it, and can use the headers that it sets.
 func LimitChains(limits []RateLimit) ([]stage.Chain, error) {
-	var byAddress, byHeader, shared []RateLimit
+	var byAddress, byHeader, byRoute []RateLimit
 	for _, l := range limits {
 		switch {
 		case l.ByAddress:
@@ -66,15 +69,15 @@ func LimitChains(limits []RateLimit) ([]stage.Chain, error) {
 		case l.Header != "":
 			byHeader = append(byHeader, l)
 		default:
-			shared = append(shared, l)
+			byRoute = append(byRoute, l)
 		}
 	}
 	early, err := limitChain(stage.ClientLimit, byAddress)
 	if err != nil {
 		return nil, err
 	}
-	// A client that is over its own limit must not use up the shared one.
-	late, err := limitChain(stage.Limit, append(byHeader, shared...))
+	// A client that is over its own limit must not use up that of the route.
+	late, err := limitChain(stage.Limit, append(byHeader, byRoute...))
 	return append(early, late...), err
 }
 
@@ -92,7 +95,7 @@ func limitChain(at stage.Stage, limits []RateLimit) ([]stage.Chain, error) {
 	}
 	chain, err := stage.New(at, filters...)
 	if m := counter(&packer, limits); m != nil && err == nil {
-		chain, err = chain.WithCounter(m)
+		chain, err = chain.WithCounter(m, slices.ContainsFunc(limits, RateLimit.isShared))
 	}
 	chain.Stateful, chain.Footprint = true, chain.Footprint+keyed*keysFootprint
 	return []stage.Chain{chain}, errors.Join(packer.Err(), err)

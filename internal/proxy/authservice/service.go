@@ -52,6 +52,7 @@ type Config struct {
 	Log          *slog.Logger          // optional
 	Registerer   prometheus.Registerer // optional
 	ForwardProxy provider.ForwardProxy // optional
+	SharedLimits ratelimit.SharedStore // optional
 
 	// Firewall is served on the same socket. It is optional.
 	Firewall processv3.ExternalProcessorServer
@@ -100,7 +101,7 @@ func (s *Service) Run(ctx context.Context) error {
 	defer s.client.Close()
 	return serve(ctx, s.config.Socket, func(server *grpc.Server) {
 		authv3.RegisterAuthorizationServer(server, s)
-		rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New()) // Envoy uses one cluster for all three
+		rlsv3.RegisterRateLimitServiceServer(server, ratelimit.New(s.config.SharedLimits)) // Envoy uses one cluster for all three
 		processv3.RegisterExternalProcessorServer(server, processors{limits: ratelimit.NewActive(), firewall: s.config.Firewall})
 	})
 }

@@ -13,7 +13,7 @@ func perMinute(owner string, burst uint32) limitID {
 }
 
 func TestBucketRefillsAtItsRate(t *testing.T) {
-	s := &New().store
+	s := &New(nil).store
 	for i, step := range []struct{ now, wait seconds }{
 		{0, 0}, {0, 0}, {0, 30}, {20, 10}, {30 - tolerance/2, 0}, {30, 30}, {61, 0}, {61, 29}, {900, 0}, {900, 0}, {900, 30},
 	} {
@@ -24,7 +24,7 @@ func TestBucketRefillsAtItsRate(t *testing.T) {
 }
 
 func TestManyClientsUseBoundedMemoryAndSpareOtherLimits(t *testing.T) {
-	s, quiet := &New().store, perMinute("quiet", 1)
+	s, quiet := &New(nil).store, perMinute("quiet", 1)
 	s.take(quiet, 1, 0)
 	for owner := range 40 {
 		id := perMinute(strconv.Itoa(owner), 1)
@@ -51,7 +51,7 @@ func TestManyClientsUseBoundedMemoryAndSpareOtherLimits(t *testing.T) {
 
 func TestInvalidLimitIsAnError(t *testing.T) {
 	for _, spec := range []string{"", "0/60s,1", "1/0s,1", "1/60s,0", "1/60s,-1"} {
-		if _, err := New().store.take(limitID{spec: spec}, 1, 0); err == nil {
+		if _, err := New(nil).store.take(limitID{spec: spec}, 1, 0); err == nil {
 			t.Errorf("%q was accepted", spec)
 		}
 	}

@@ -104,6 +104,7 @@ func (p *Policies) plan(c *incremental.Node, at Site, k planKey) plan {
 		last.Denies = true
 		p.rejectRoute(c, at, last.Policy, "has more authentication methods and external checks than a proxy can run, with those of binding policies", "remove one of them")
 	}
+	p.recordUnshared(c, at.Route, policies, chains)
 	return plan{policies, chains, at.action(policies, k.toHTTPS)}
 }
 

@@ -53,6 +53,8 @@ type Config struct {
 	ProxyProtocol func(*incremental.Node, key.Name) envoy.ProxyProtocol
 	// Limits returns the settings of a Gateway that inspections depend on.
 	Limits func(*incremental.Node, key.Name) GatewayLimits
+	// HasLimitStore means that the installation has a store for shared rate limits.
+	HasLimitStore bool
 }
 
 // Policies computes the policies of all kinds.
@@ -77,6 +79,7 @@ type Policies struct {
 
 	// Routes record these for the status of each policy.
 	overrides incremental.Group[object.Key, override, none]
+	unshared  incremental.Group[object.Key, object.Key, none]
 	overflows incremental.Group[usage, condition.Problem, none] // See [Policies.rejectRoute].
 }
 

@@ -62,6 +62,7 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 			}
 		}
 	}
+	out.Gaps = append(out.Gaps, p.unsharedLimits(c, k)...)
 	remarks, note := p.precedence(c, k, o)
 	out.Gaps, out.Message = append(out.Gaps, remarks...), out.Message+note
 	return out

@@ -6,6 +6,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/traffic"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/condition"
@@ -20,7 +21,11 @@ import (
 // publishPolicyResource publishes a cluster or secret of a policy in a scope where a route uses it.
 func (tr *translator) publishPolicyResource(c *incremental.Node, k key.Scoped[resource.Name]) none {
 	users := tr.routes.PolicyResources.All(c, k)
-	if len(users) > 0 {
+	switch {
+	case len(users) == 0:
+	case k.Of.Name == traffic.LimitStoreName:
+		tr.put(c, k.Scope, tr.limitStore(c, k.Scope))
+	default:
 		tr.put(c, k.Scope, users[key.Sorted(users, object.Key.Compare)[0]])
 	}
 	return none{}

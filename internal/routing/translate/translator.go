@@ -82,6 +82,8 @@ type Config struct {
 	MeshAccess    mesh.DefaultAccess // the default of namespaces without the label
 	// NoPlaintextPorts ignores the plaintextPorts of AccessPolicies.
 	NoPlaintextPorts bool
+	// LimitStore is the store for shared rate limits.
+	LimitStore LimitStore
 
 	MeshExcludedRuntimeClasses []string
 
@@ -222,6 +224,7 @@ func (tr *translator) addCollections() {
 	})
 	tr.routePolicies = routepolicy.New(s, routepolicy.Config{
 		Kinds: tr.config.RoutePolicyKinds, Entries: tr.entries, Clusters: tr.clusters, ProxyProtocol: tr.proxyProtocol, Limits: tr.gatewayLimits,
+		HasLimitStore: tr.config.LimitStore.Address != "",
 	})
 	tr.addRoutes(route.Config{
 		Kinds: tr.config.RouteKinds, ControllerName: tr.config.ControllerName, SharedMemory: tr.config.SharedMemory,

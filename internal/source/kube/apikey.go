@@ -22,7 +22,7 @@ func (m *mirror) trim(k object.Key, o object.Object) (partial bool) {
 	if secret.Data == nil { // The Secret is withheld.
 		return false
 	}
-	if m.batcher.retention.holdsKeys(k) {
+	if m.batcher.retention.holdsKeys(k) || m.batcher.retention.isPinned(k) {
 		secret.Data = entries
 	}
 	return len(secret.Data) < len(entries)

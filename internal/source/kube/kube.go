@@ -57,7 +57,8 @@ type Config struct {
 	// send the CA key to a proxy.
 	Withheld types.NamespacedName
 	// Pinned, if set, selects Secrets and ConfigMaps that the caller needs even if no object references
-	// them. Other unreferenced ones may be left out of batches. It is called concurrently.
+	// them. Other unreferenced ones may be left out of batches. A pinned Secret keeps all its entries.
+	// The function is called concurrently.
 	Pinned func(object.Key) bool
 	// OnObject, if set, is called with every version of every object, before its status is trimmed and the
 	// change is emitted. It is called concurrently, and must not block, retain the object or modify

@@ -51,12 +51,14 @@ func newRetention() *retention {
 	}
 }
 
+func (r *retention) isPinned(k object.Key) bool { return r.pinned != nil && r.pinned(k) }
+
 // admit sets v.object if this version of a trimmed object is to be held. If the version exceeds its namespace's
 // quota, admit sets a stand-in and a reason instead.
 func (r *retention) admit(v *received, o object.Object) {
 	k := v.key
 	encoded, ok := o.(interface{ Size() int })
-	if !ok || !k.Kind.IsCredential() || r.pinned != nil && r.pinned(k) {
+	if !ok || !k.Kind.IsCredential() || r.isPinned(k) {
 		v.object = o
 		return
 	}

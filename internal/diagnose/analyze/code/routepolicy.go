@@ -13,6 +13,9 @@ const (
 	PolicyOverridden  ID = "AET3306"
 )
 
+// LimitNotShared is the code for a shared rate limit that may count per proxy.
+const LimitNotShared ID = "AET3370"
+
 // routePolicies returns the codes for policies on Gateways and routes.
 func routePolicies() []Code {
 	return []Code{
@@ -48,6 +51,11 @@ func routePolicies() []Code {
 			ID: PolicyOverridden, Severity: Warning, Title: "a binding policy overrides a setting or an exemption",
 			Meaning: "No other policy can replace or lift the settings of a policy with binding: true. This policy's other settings still apply.",
 			Fix:     "Remove the setting or the exemption, or ask the owner of the binding policy to change it.",
+		},
+		{
+			ID: LimitNotShared, Severity: Info, Title: "a shared rate limit may count per proxy",
+			Meaning: "Proxies share a limit only through the installation's Valkey or Redis. Files do not show whether there is one. The finding is a warning if a cluster has none, or if a route has too many checks and limits to call it.",
+			Fix:     "Set the Helm value rateLimitStore.address, or remove shared from the limit.",
 		},
 	}
 }

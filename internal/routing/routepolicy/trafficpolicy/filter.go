@@ -84,14 +84,17 @@ func content(spec *trafficv1.TrafficPolicySpec, options routepolicy.Options) ([]
 	return chains, invalid("compression", err)
 }
 
-func rateLimits(list []trafficv1.RateLimit, status uint32) ([]stage.Chain, condition.Problem) {
+func rateLimits(list []trafficv1.RateLimit, env routepolicy.Env) ([]stage.Chain, condition.Problem) {
 	limits := make([]traffic.RateLimit, 0, len(list))
 	for i, in := range list {
 		l, err := rateLimit(in)
 		if err != nil {
 			return nil, invalid(fmt.Sprintf("rateLimits[%d]", i), err)
 		}
-		l.Status = status
+		l.Status = env.Options().LimitStatus
+		if in.Shared && env.HasLimitStore() {
+			l.SharedBy = env.Gateway().String()
+		}
 		limits = append(limits, l)
 	}
 	chains, err := traffic.LimitChains(limits)
@@ -108,6 +111,8 @@ func rateLimit(in trafficv1.RateLimit) (traffic.RateLimit, error) {
 		l.Period = time.Minute
 	case trafficv1.RateLimitHour:
 		l.Period = time.Hour
+	case trafficv1.RateLimitDay:
+		l.Period = 24 * time.Hour
 	default:
 		return l, fmt.Errorf("unit %q is unknown", in.Unit)
 	}

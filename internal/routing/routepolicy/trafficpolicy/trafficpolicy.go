@@ -46,7 +46,7 @@ func specOf(o object.Object) *trafficv1.TrafficPolicySpec { return &o.(*trafficv
 
 // compile repeats the checks of the CRD that Envoy depends on, because a newer CRD may allow other values.
 func compile(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) routepolicy.Effect {
-	limits, badLimit := rateLimits(spec.RateLimits, env.Options().LimitStatus)
+	limits, badLimit := rateLimits(spec.RateLimits, env)
 	active, badActive := activeLimit(spec.MaxActiveRequestsPerClient, env)
 	bodies, badBody := content(spec, env.Options())
 	buffered, badBuffer := buffer(spec, env)
@@ -64,6 +64,7 @@ func compile(spec *trafficv1.TrafficPolicySpec, env routepolicy.Env) routepolicy
 		Chains:  slices.Concat(limits, active, bodies, buffered), Defaults: defaults, Action: changes, Tuned: tuned != envoy.Tuning{},
 	}
 	addOuterChains(&e, spec, env)
+	addLimitStore(&e, spec.RateLimits, env)
 	return e
 }
 

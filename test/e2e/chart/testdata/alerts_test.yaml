@@ -347,6 +347,21 @@ tests:
       - expr: 'count by (pod) (ALERTS{alertname="AetherMultiClusterDegraded", alertstate="firing"})'
         eval_time: 16m
         exp_samples: [{labels: '{pod="r"}', value: 1}]
+  # A proxy reports an intermittent failure. Later, the controller reports a lasting one.
+  - interval: 1m
+    input_series:
+      - {series: 'aether_rate_limit_store_failing{release_namespace="aether-system", job="aether-shared-proxy", pod="p"}', values: 1 0 1 0 1 0 1 0x20}
+      - {series: 'aether_rate_limit_unshared_proxies{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 0x14 2x12}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherRateLimitsNotShared", alertstate="firing"})'
+        eval_time: 6m
+        exp_samples: [{labels: '{}', value: 1}]
+      - expr: 'count(ALERTS{alertname="AetherRateLimitsNotShared", alertstate="firing"})'
+        eval_time: 18m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherRateLimitsNotShared", alertstate="firing"})'
+        eval_time: 22m
+        exp_samples: [{labels: '{}', value: 1}]
   # The labels and annotations of a notification.
   - interval: 1m
     input_series:
