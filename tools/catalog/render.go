@@ -40,6 +40,7 @@ func index(all []*example.Example) string {
 
 Start with [quickstart](quickstart), or with [kubernetes](kubernetes) or [mesh](mesh) on a cluster.
 [guides](guides) has the backends that the task guides deploy.
+[shared-rate-limit](shared-rate-limit) shares a limit between two proxies.
 [external-name](external-name) routes to a host outside the cluster. Each directory in
 [features](features) shows one feature. It has manifests and a ` + "`requests.yaml`" + ` that lists requests with their expected responses.
 The component tests (` + "`make component`" + `) send these requests through a real Envoy.

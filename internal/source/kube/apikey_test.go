@@ -45,3 +45,14 @@ func TestAPIKeysAreHeldOnlyWhenReferenced(t *testing.T) {
 	must.NoError(t, r.Update(version("7")))
 	expect("withheld", "", true)
 }
+
+func TestPinnedSecretKeepsItsEntries(t *testing.T) {
+	k := object.Key{Kind: object.Secret, Namespace: "shop", Name: "valkey"}
+	r := read(t, object.Secret)
+	r.retention.pinned = func(other object.Key) bool { return other == k }
+	meta := metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name, ResourceVersion: "1"}
+	must.NoError(t, r.Replace([]any{&corev1.Secret{ObjectMeta: meta, Data: map[string][]byte{"password": []byte("secret")}}}, "1"))
+	if got := r.objects[k].(*corev1.Secret).Data; len(got) != 1 {
+		t.Errorf("got the entries %q", got)
+	}
+}

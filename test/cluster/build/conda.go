@@ -22,6 +22,7 @@ const (
 	condaOldestHelm   condaPackages = "kubernetes-helm=3.14.4"
 	condaPrometheus   condaPackages = "prometheus=2.34.0"
 	condaCoreDNS      condaPackages = "coredns=1.8.4"
+	condaValkey       condaPackages = "valkey-server=9.1.0"
 )
 
 // condaPackages is a space-separated list of conda-forge packages that are installed together.

@@ -23,3 +23,8 @@ func Prometheus(ctx context.Context, out io.Writer) (string, error) {
 func OldestHelm(ctx context.Context, out io.Writer) (string, error) {
 	return condaOldestHelm.program(ctx, "helm", out)
 }
+
+// Valkey returns the path of a Valkey server. It needs micromamba.
+func Valkey(ctx context.Context, out io.Writer) (string, error) {
+	return condaValkey.program(ctx, "valkey-server", out)
+}

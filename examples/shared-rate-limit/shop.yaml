@@ -1,0 +1,22 @@
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata:
+  name: shop
+spec:
+  parentRefs:
+  - name: web
+  hostnames:
+  - shop.example.com
+---
+apiVersion: config.aether.io/v1
+kind: TrafficPolicy
+metadata:
+  name: shop
+spec:
+  targetRefs:
+  - group: gateway.networking.k8s.io
+    kind: HTTPRoute
+    name: shop
+  directResponse: {statusCode: 200}
+  rateLimits:
+  - {requests: 3, unit: Minute, shared: true}
