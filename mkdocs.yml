@@ -78,6 +78,7 @@ nav:
           - guides/forward-auth.md
           - guides/external-processing.md
           - guides/rate-limit.md
+          - guides/shared-rate-limit.md
           - guides/ingress-nginx.md
           - guides/compare.md
           - guides/envoy-gateway.md
@@ -144,6 +145,7 @@ nav:
           - reference/inspectionpolicy.md
           - reference/oidc.md
           - reference/trafficpolicy.md
+          - reference/shared-rate-limits.md
           - reference/responses.md
           - reference/policy-precedence.md
           - reference/empty-fields.md
