@@ -7,6 +7,8 @@ spec:
   - name: web
   hostnames:
   - shop.example.com
+  rules:
+  - backendRefs: [{name: shop, port: 80}]
 ---
 apiVersion: config.aether.io/v1
 kind: TrafficPolicy
@@ -17,6 +19,5 @@ spec:
   - group: gateway.networking.k8s.io
     kind: HTTPRoute
     name: shop
-  directResponse: {statusCode: 200}
   rateLimits:
   - {requests: 3, unit: Minute, shared: true}

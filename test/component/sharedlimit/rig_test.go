@@ -35,14 +35,19 @@ const (
 
 func route(name, limits string) string {
 	return fmt.Sprintf(`---
-{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: %[1]s}, spec: {parentRefs: [{name: web}], hostnames: [%[1]s.example.com, www.%[1]s.example.com]}}
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: %[1]s}
+spec:
+  parentRefs: [{name: web}]
+  hostnames: [%[1]s.example.com, www.%[1]s.example.com]
+  rules: [{backendRefs: [{name: shop, port: 80}]}]
 ---
 apiVersion: config.aether.io/v1
 kind: TrafficPolicy
 metadata: {name: %[1]s}
 spec:
   targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: %[1]s}]
-  directResponse: {statusCode: 200}
   rateLimits: [%[2]s]
 `, name, limits)
 }
@@ -64,6 +69,11 @@ func startProxy(t *testing.T, bin string, v *valkey, installation string) proxy 
 	must.NoError(t, os.CopyFS(dir, os.DirFS("../../../examples/shared-rate-limit")))
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "routes.yaml"), []byte(routes), 0o600))
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "secret.yaml"), []byte(v.secret(t, password, v.ca)), 0o600))
+	backend := must.Get(instance.StartBackend("shop", 0))(t)
+	t.Cleanup(backend.Close)
+	backends := filepath.Join(dir, "backends.yaml")
+	moved := strings.ReplaceAll(string(must.Get(os.ReadFile(backends))(t)), "18081", fmt.Sprint(backend.Port))
+	must.NoError(t, os.WriteFile(backends, []byte(moved), 0o600))
 	const flag = "--controller-flag=--rate-limit-store"
 	in := must.Get(instance.Start(t.Context(), instance.Config{
 		Aetherctl: filepath.Join(bin, "aetherctl"), Envoy: programs.Envoy(t), Dir: dir, StateDir: t.TempDir(), Offset: offset,
