@@ -30,7 +30,7 @@ func counter(packer *wire.Packer, limits []RateLimit) *ratelimitv3.RateLimit {
 	var descriptors []*routev3.RateLimit
 	for i, l := range limits {
 		if (l.Period > time.Second || l.isShared()) && !slices.ContainsFunc(limits[:i], l.sameBuckets) {
-			descriptors = append(descriptors, l.descriptor(packer))
+			descriptors = append(descriptors, l.descriptor(packer, slices.ContainsFunc(limits, RateLimit.isShared)))
 		}
 	}
 	if len(descriptors) == 0 {
@@ -56,8 +56,9 @@ func (l RateLimit) sameBuckets(other RateLimit) bool {
 	return l == other
 }
 
-// descriptor returns the entries that describe the limit and the key of a request.
-func (l RateLimit) descriptor(packer *wire.Packer) *routev3.RateLimit {
+// descriptor returns the entries that describe the limit and the key of a request. A header that is not UTF-8 fails
+// the whole call, which would bypass its shared limits. With onlyUTF8, such a header counts as missing.
+func (l RateLimit) descriptor(packer *wire.Packer, onlyUTF8 bool) *routev3.RateLimit {
 	limit := &routev3.RateLimit_Action_GenericKey{
 		DescriptorKey: "route", DescriptorValue: tokenbucket.Spec{Requests: l.Requests, Period: l.Period, Burst: l.Burst}.String(),
 	}
@@ -67,7 +68,11 @@ func (l RateLimit) descriptor(packer *wire.Packer) *routev3.RateLimit {
 		address, _ := l.key(packer)
 		limit.DescriptorKey, actions = "address", append(actions, address)
 	case name != "": // the service has no default bucket, so every request needs a key
-		value := fmt.Sprintf(`%[1]q in request.headers && size(request.headers[%[1]q]) <= %[2]d ? request.headers[%[1]q] : ":none"`, name, maxKeyLength)
+		usable := fmt.Sprintf(`%[1]q in request.headers && size(request.headers[%[1]q]) <= %[2]d`, name, maxKeyLength)
+		if onlyUTF8 {
+			usable += fmt.Sprintf(` && request.headers[%q].matches(%q)`, name, `^[\x{0}-\x{D7FF}\x{E000}-\x{10FFFF}]*$`)
+		}
+		value := fmt.Sprintf(`%s ? request.headers[%q] : ":none"`, usable, name)
 		limit.DescriptorKey, actions = "header "+name, append(actions, expressionAction(packer, "header", value))
 	}
 	if l.isShared() {

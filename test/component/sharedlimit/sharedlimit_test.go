@@ -57,10 +57,8 @@ func (s suite) counts(t *testing.T) {
 	for range 5 {
 		s.expect(t, "both", newKey(), 2, 2)
 	}
-	for _, odd := range []string{newKey(), "", "\xff\xfe", strings.Repeat("x", 2000)} {
-		s.expect(t, "both", odd, 1, 0)
-	}
-	for i, odd := range []string{"", "\xff\xfe", "é", strings.Repeat("x", 2000)} {
+
+	for i, odd := range []string{"", "\xff\xfe", "\xe0\x80\x80", "\xed\xa0\x80", "é", strings.Repeat("x", 2000)} {
 		// Some of these values share a bucket, so each gets a new route.
 		name := fmt.Sprint("odd", i)
 		for _, p := range s.proxies {
