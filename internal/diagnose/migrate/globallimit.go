@@ -51,7 +51,8 @@ func (in *source) globalLimits() []trafficv1.RateLimit {
 	if value("-ignored-cidrs") != "" {
 		in.note(Error, expansion.AnnotationField(name+"-ignored-cidrs"), "a limit cannot exempt addresses, so it applies to these clients too")
 	}
-	in.note(Warning, field, "the shared limit is a token bucket for each HTTPRoute, and not a sliding window; remove it if your ingress-nginx ignores the annotation")
+	in.note(Warning, field, "the shared limit needs the Helm value rateLimitStore.address, and is a token bucket for each HTTPRoute instead of a sliding window; "+
+		"remove it if your ingress-nginx ignores the annotation")
 	return []trafficv1.RateLimit{limit}
 }
 

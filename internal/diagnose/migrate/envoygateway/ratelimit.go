@@ -90,6 +90,7 @@ func (s *source) appendLimits(out []trafficv1.RateLimit, path string, rules []li
 		s.Differs(path, "every limit applies to every request, the rules of a route share it, and responses have no X-RateLimit-* headers")
 		if global {
 			s.Differs(path, "a limit refills continuously instead of once per unit, and all hostnames and listeners of a route share it")
+			s.Differs(path, "each proxy counts separately unless you set the Helm value rateLimitStore.address; dedicated proxies need the store's Secret in their namespace")
 		}
 		if global && rule.Shared {
 			s.Differs(field+".shared", "each route has its own count")
