@@ -76,7 +76,9 @@ nav:
           - guides/login.md
           - guides/passwords.md
           - guides/forward-auth.md
+          - guides/external-processing.md
           - guides/rate-limit.md
+          - guides/shared-rate-limit.md
           - guides/ingress-nginx.md
           - guides/compare.md
           - guides/envoy-gateway.md
@@ -140,8 +142,10 @@ nav:
           - reference/equivalents.md
       - Policies and settings:
           - reference/authpolicy.md
+          - reference/inspectionpolicy.md
           - reference/oidc.md
           - reference/trafficpolicy.md
+          - reference/shared-rate-limits.md
           - reference/responses.md
           - reference/policy-precedence.md
           - reference/empty-fields.md

@@ -29,6 +29,7 @@ var plainFields = set(`
 	idle listFormat methods minVersion notMethods notPaths paths pattern per realm redirectScheme requestHeaders responseHeaders routeScopes sameSite
 	scopes serverName source strictTransportSecurity trustedCIDRs unit upgrades userHeader
 	noAuthPaths noTLSRedirectPaths satisfy signInParameter clientHeader curves maxVersion onInvalidMessage proxyProtocol.version
+	largerBodies processor.response
 
 	addressType addresses appProtocol clusterIP clusterIPs externalIPs externalName externalTrafficPolicy internalTrafficPolicy
 	ipFamilies ipFamilyPolicy loadBalancerClass loadBalancerIP loadBalancerSourceRanges port sessionAffinity targetPort
@@ -61,7 +62,8 @@ var plainNginx = set(`
 	auth-tls-verify-depth auth-type backend-protocol canary canary-by-cookie canary-by-header canary-weight canary-weight-total
 	client-body-buffer-size cors-allow-credentials cors-allow-headers cors-allow-methods cors-allow-origin cors-expose-headers
 	cors-max-age custom-http-errors default-backend denylist-source-range enable-access-log enable-cors enable-global-auth
-	enable-modsecurity force-ssl-redirect from-to-www-redirect limit-burst-multiplier limit-connections limit-rpm limit-rps
+	enable-modsecurity enable-owasp-core-rules force-ssl-redirect from-to-www-redirect limit-burst-multiplier limit-connections limit-rpm limit-rps
+	global-rate-limit global-rate-limit-window
 	load-balance permanent-redirect permanent-redirect-code preserve-trailing-slash proxy-body-size proxy-buffer-size
 	proxy-buffering proxy-connect-timeout proxy-http-version proxy-next-upstream proxy-read-timeout proxy-request-buffering
 	proxy-send-timeout proxy-ssl-name proxy-ssl-secret proxy-ssl-server-name proxy-ssl-verify relative-redirects rewrite-target
@@ -94,6 +96,7 @@ var plainFlags = set(`
 	memory-limit mesh-config mesh-default-access mesh-domain mesh-enabled mesh-excluded-runtime-classes mesh-http mesh-memory
 	metrics-bind-address mounted-registry-dir node-ips node-name node-selector otel-enabled otlp-ca-config-map otlp-ca-file
 	otlp-endpoint otlp-server-name otlp-tls pod-ips pod-name proxy-id proxy-overlap proxy-template registrar-address
+	rate-limit-store-installation rate-limit-store-secret rate-limit-store-timeout rate-limit-store-tls
 	registrar-selector registry-backend release-name release-namespace scope shared-proxy-certificates shared-proxy-listeners
 	shared-proxy-memory shared-proxy-selector spire-admin-socket spire-trust-domain spire-workload-socket startup-taint
 	successor-timeout sync-interval timeout trace-export trace-sample-rate watch-namespaces webhook-bind-address

@@ -20,8 +20,12 @@ const (
 	PlaintextRefused Cause = "PlaintextRefused"
 	AuthDenied       Cause = "AuthDenied"
 	AuthUnavailable  Cause = "AuthUnavailable"
+	ProcessorFailed  Cause = "ProcessorFailed"
 	RateLimited      Cause = "RateLimited"
 	LimitReached     Cause = "LimitReached"
+
+	FirewallDenied     Cause = "FirewallDenied"
+	FirewallOverloaded Cause = "FirewallOverloaded"
 )
 
 // These causes leave a Service port without a usable endpoint.
@@ -74,7 +78,7 @@ const (
 
 // ByClient reports whether a client can provoke the cause although the route and its backends work as configured.
 func (c Cause) ByClient() bool {
-	return slices.Contains([]Cause{NoRoute, AuthDenied, RateLimited, ApplicationNotFound, ApplicationRejected, ClientClosed, NoResponse, InvalidRequest}, c)
+	return slices.Contains([]Cause{NoRoute, AuthDenied, RateLimited, FirewallDenied, ApplicationNotFound, ApplicationRejected, ClientClosed, NoResponse, InvalidRequest}, c)
 }
 
 // Only a trace finds these causes.

@@ -37,6 +37,9 @@ func Arrange(chains []Chain) ([]Chain, bool) {
 			if out, fits := place(join(chains, false)); fits {
 				return out, true
 			}
+			if out, fits := place(join(keepSharedCounters(chains), true)); fits {
+				return out, true
+			}
 			return place(join(chains, true))
 		}
 	}
@@ -60,6 +63,7 @@ func join(chains []Chain, stateful bool) []Chain {
 		next.Name = last.qualifiedName() + "+" + next.Name
 		next.Stateful, next.Footprint = next.Stateful || last.Stateful, next.Footprint+last.Footprint
 		next.filters = slices.Concat(last.filters, next.filters)
+		next.Advisory = next.Advisory && last.Advisory
 		next.small = next.small && last.small
 		*last = next
 	}

@@ -19,13 +19,18 @@ import (
 // counterTimeout is how long a request waits for an aether-proxy that does not answer. It then continues.
 const counterTimeout = time.Second
 
+// SharedLimitPrefix starts the first descriptor key of a shared limit. A proxy of 0.3.0 counts it like any other.
+const SharedLimitPrefix = "shared "
+
+func (l RateLimit) isShared() bool { return l.SharedBy != "" }
+
 // counter returns the filter that counts requests in aether-proxy, whose buckets outlive the route scope
-// (ADR 0075). It returns nil if all limits are per second.
+// (ADR 0075). It returns nil if all limits are per second and not shared.
 func counter(packer *wire.Packer, limits []RateLimit) *ratelimitv3.RateLimit {
 	var descriptors []*routev3.RateLimit
 	for i, l := range limits {
-		if l.Period > time.Second && !slices.ContainsFunc(limits[:i], l.sameBuckets) {
-			descriptors = append(descriptors, l.descriptor(packer))
+		if (l.Period > time.Second || l.isShared()) && !slices.ContainsFunc(limits[:i], l.sameBuckets) {
+			descriptors = append(descriptors, l.descriptor(packer, slices.ContainsFunc(limits, RateLimit.isShared)))
 		}
 	}
 	if len(descriptors) == 0 {
@@ -51,8 +56,9 @@ func (l RateLimit) sameBuckets(other RateLimit) bool {
 	return l == other
 }
 
-// descriptor returns the entries that describe the limit and the key of a request.
-func (l RateLimit) descriptor(packer *wire.Packer) *routev3.RateLimit {
+// descriptor returns the entries that describe the limit and the key of a request. A header that is not UTF-8 fails
+// the whole call, which would bypass its shared limits. With onlyUTF8, such a header counts as missing.
+func (l RateLimit) descriptor(packer *wire.Packer, onlyUTF8 bool) *routev3.RateLimit {
 	limit := &routev3.RateLimit_Action_GenericKey{
 		DescriptorKey: "route", DescriptorValue: tokenbucket.Spec{Requests: l.Requests, Period: l.Period, Burst: l.Burst}.String(),
 	}
@@ -62,8 +68,15 @@ func (l RateLimit) descriptor(packer *wire.Packer) *routev3.RateLimit {
 		address, _ := l.key(packer)
 		limit.DescriptorKey, actions = "address", append(actions, address)
 	case name != "": // the service has no default bucket, so every request needs a key
-		value := fmt.Sprintf(`%[1]q in request.headers && size(request.headers[%[1]q]) <= %[2]d ? request.headers[%[1]q] : ":none"`, name, maxKeyLength)
+		usable := fmt.Sprintf(`%[1]q in request.headers && size(request.headers[%[1]q]) <= %[2]d`, name, maxKeyLength)
+		if onlyUTF8 {
+			usable += fmt.Sprintf(` && request.headers[%q].matches(%q)`, name, `^[\x{0}-\x{D7FF}\x{E000}-\x{10FFFF}]*$`)
+		}
+		value := fmt.Sprintf(`%s ? request.headers[%q] : ":none"`, usable, name)
 		limit.DescriptorKey, actions = "header "+name, append(actions, expressionAction(packer, "header", value))
+	}
+	if l.isShared() {
+		limit.DescriptorKey = SharedLimitPrefix + l.SharedBy + " " + limit.DescriptorKey
 	}
 	return &routev3.RateLimit{Actions: actions}
 }

@@ -64,6 +64,8 @@ func appliedAnnotations() []settingGroup {
 		group(Converted, `proxy-connect-timeout`, "limits each connection attempt, to at most 120 s").testedBy("connectTimeout"),
 		group(Converted, `service-upstream`, "connects to the cluster IP of a Service outside the mesh").testedBy("serviceAddresses"),
 		group(Converted, `mirror-target mirror-host`, "sends a copy of each request").testedBy("mirrors"),
+		group(Converted, `enable-modsecurity enable-owasp-core-rules modsecurity-snippet`,
+			"configures the firewall; custom rules are unsupported").testedBy("modSecurity"),
 
 		group(Partial, `load-balance=round_robin`, "the number of active requests selects the endpoint, and not its latency").testedBy("balancing"),
 	}
@@ -87,6 +89,9 @@ func otherAnnotations() []settingGroup {
 		group(Differs, `enable-opentelemetry=false opentelemetry-trust-incoming-span`, "the MeshConfig decides whether requests are traced"),
 		group(Differs, `opentelemetry-operation-name`, "spans keep their default name"),
 		group(Differs, `fastcgi-index fastcgi-params-configmap`, "FastCGI is not supported"),
+		group(Differs, `global-rate-limit=0`,
+			"ingress-nginx applies the limit only before v1.12, and Aether only as a TrafficPolicy from aetherctl migrate").onlyWith("global-rate-limit-window"),
+		group(Unnoticed, `global-rate-limit-window global-rate-limit-key global-rate-limit-ignored-cidrs`, "only qualifies global-rate-limit"),
 		group(Differs, `http2-push-preload=false`, "the proxy pushes no resources"),
 		group(Differs, `limit-allowlist limit-whitelist`, "rate limits apply to all clients"),
 		group(Differs, `mirror-request-body=on`, "a copy cannot omit the body, so the value off disables the mirror").onlyWith("mirror-target"),
@@ -94,7 +99,6 @@ func otherAnnotations() []settingGroup {
 			"TLS to backends has fixed versions and cipher suites, and no setting for the length of a chain").onlyWith("proxy-ssl-secret"),
 		group(Differs, `ssl-ciphers ssl-prefer-server-ciphers`, "clients.tls.cipherSuites in the GatewayParameters decides the suites and their order for all hosts"),
 
-		group(Unsupported, `enable-modsecurity=false enable-owasp-core-rules=false modsecurity-snippet=off`, noFirewall),
 		group(Unsupported, `auth-proxy-set-headers`, "the ConfigMap is not read; set its headers in auth-snippet").onlyWith("auth-url"),
 
 		group(Unnoticed, `enable-rewrite-log modsecurity-transaction-id`, "concerns only the error log of nginx and the log of ModSecurity"),
