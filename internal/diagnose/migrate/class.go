@@ -14,6 +14,7 @@ import (
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/ingressnginx"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -195,7 +196,7 @@ func (x *class) addClass() {
 			spec.ServeWithoutClass = true
 			continue
 		}
-		spec.AdditionalClasses = appendNew(spec.AdditionalClasses, name)
+		spec.AdditionalClasses = slice.AppendNew(spec.AdditionalClasses, name)
 		x.note(Info, "", "keep IngressClass %s when you uninstall ingress-nginx; other webhooks can require it, and it may be the default class", name)
 	}
 	if !x.served && len(x.names) > 0 {

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/diagnose/simulate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/model/object"
@@ -155,7 +156,7 @@ func generate(documents []analyze.Document) (list []simulate.Request) {
 			}
 			for _, found := range pathStart.FindAllStringSubmatch(strings.Join(texts, " "), -1) {
 				for _, h := range hosts {
-					paths[h] = appendNew(paths[h], "/"+strings.Trim(found[1], "/"))
+					paths[h] = slice.AppendNew(paths[h], "/"+strings.Trim(found[1], "/"))
 				}
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/ingressnginx"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/key"
@@ -102,7 +103,7 @@ func (m *migration) closeMixedClasses() {
 	})
 	names := m.plan.namesOn(m.plan.gateway)
 	for _, in := range assumed {
-		names = appendNew(names, ingress.ClassName(in.object))
+		names = slice.AppendNew(names, ingress.ClassName(in.object))
 	}
 	if len(names) < 2 {
 		return

@@ -11,11 +11,14 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
+// AllAddresses returns the ranges that cover IPv4 and IPv6.
+func AllAddresses() []configv1.CIDR { return []configv1.CIDR{"0.0.0.0/0", "::/0"} }
+
 // DenyRequests returns an unnamed, binding policy whose targets answer 403.
 func DenyRequests(namespace string, targets ...gatewayv1.LocalPolicyTargetReferenceWithSectionName) *configv1.AuthPolicy {
 	return &configv1.AuthPolicy{
 		TypeMeta: metav1.TypeMeta{Kind: string(object.AuthPolicy)}, ObjectMeta: metav1.ObjectMeta{Namespace: namespace},
-		Spec: configv1.AuthPolicySpec{TargetRefs: targets, Binding: true, ClientIP: &configv1.ClientIPFilter{Deny: []configv1.CIDR{"0.0.0.0/0", "::/0"}}},
+		Spec: configv1.AuthPolicySpec{TargetRefs: targets, Binding: true, ClientIP: &configv1.ClientIPFilter{Deny: AllAddresses()}},
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/abridge"
 )
 
@@ -78,7 +79,7 @@ func (in *source) addWithSharedLimits(uses []policyUse[trafficv1.TrafficPolicySp
 			unlimited = append(unlimited, string(*r.Name))
 			continue
 		}
-		distinct = appendNew(distinct, limits)
+		distinct = slice.AppendNew(distinct, limits)
 	}
 	name := route.object.Name
 	if len(distinct) != 1 {

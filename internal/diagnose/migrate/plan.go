@@ -11,6 +11,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/ingressnginx"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/key"
@@ -114,7 +115,7 @@ func (p *plan) parametersOn(gateway key.Name) []*configv1.IngressParameters {
 // namesOn returns the class names that a Gateway has taken over from other controllers.
 func (p *plan) namesOn(gateway key.Name) (names []string) {
 	for _, o := range p.parametersOn(gateway) {
-		names = appendNew(names, o.Spec.AdditionalClasses...)
+		names = slice.AppendNew(names, o.Spec.AdditionalClasses...)
 	}
 	return names
 }

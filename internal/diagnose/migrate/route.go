@@ -11,6 +11,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
@@ -204,7 +205,7 @@ func (m *migration) groups(in *source) (merged []*routeGroup) {
 			next.hosts = []gatewayv1.Hostname{gatewayv1.Hostname(s.Name)}
 		}
 		if i := slices.IndexFunc(ofHosts, func(g *routeGroup) bool { return slices.Equal(g.hosts, next.hosts) && g.sameRules(next) }); i >= 0 {
-			ofHosts[i].parents, ofHosts[i].plain = appendNew(ofHosts[i].parents, next.parents...), ofHosts[i].plain && next.plain
+			ofHosts[i].parents, ofHosts[i].plain = slice.AppendNew(ofHosts[i].parents, next.parents...), ofHosts[i].plain && next.plain
 		} else {
 			ofHosts = append(ofHosts, next)
 		}
@@ -221,16 +222,6 @@ func (m *migration) groups(in *source) (merged []*routeGroup) {
 		}
 	}
 	return merged
-}
-
-// appendNew appends the items that a list lacks.
-func appendNew[T any](list []T, items ...T) []T {
-	for _, item := range items {
-		if !slices.ContainsFunc(list, func(o T) bool { return reflect.DeepEqual(o, item) }) {
-			list = append(slices.Clip(list), item)
-		}
-	}
-	return list
 }
 
 // split divides rules among as few routes as the limits allow.

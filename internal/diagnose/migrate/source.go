@@ -12,6 +12,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
@@ -114,7 +115,7 @@ func (in *source) grantService(from object.Kind, ref gatewayv1.BackendObjectRefe
 
 func (in *source) grant(from object.Kind, namespace string, to object.Key) {
 	if namespace != to.Namespace {
-		in.grants = appendNew(in.grants, grant{from, namespace, to})
+		in.grants = slice.AppendNew(in.grants, grant{from, namespace, to})
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
@@ -76,7 +77,7 @@ func (s *Subject) put(k object.Key, o object.Object) {
 func (s *Subject) Share(o object.Object) {
 	if out := s.conversion.byKey[keyOf(kindOf(o), o)]; out != nil {
 		s.handled = true
-		out.subjects = appendNew(out.subjects, s)
+		out.subjects = slice.AppendNew(out.subjects, s)
 	}
 }
 
@@ -119,7 +120,7 @@ func (out *output) annotate() {
 	}
 	for _, s := range out.subjects {
 		if s.Raw != nil || s.Key != out.key {
-			entries = appendNew(entries, s.origin().String())
+			entries = slice.AppendNew(entries, s.origin().String())
 		}
 	}
 	if len(entries) > 0 {

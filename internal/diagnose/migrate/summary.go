@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
@@ -88,7 +89,7 @@ func (c *Conversion) noteNextSteps(printed []*output) {
 	for _, out := range printed {
 		namespace := c.Objects[object.Key{Kind: object.Namespace, Name: out.key.Namespace}]
 		if d, _ := routing.Describe(out.key.Kind); d.SelectsPods() && (namespace == nil || namespace.GetLabels()[mesh.ManagedLabel] != "true") {
-			outside = appendNew(outside, out.key.Namespace)
+			outside = slice.AppendNew(outside, out.key.Namespace)
 		}
 	}
 	if len(outside) > 0 {

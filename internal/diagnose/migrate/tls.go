@@ -12,6 +12,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
@@ -207,11 +208,11 @@ func (m *migration) shareListener(l *listener) {
 			default:
 				for _, s := range moves.sites {
 					if s.VirtualHost == (key.Host{Table: at.Table, Host: e.Host.Name}) {
-						s.parents = appendNew(s.parents, l.parentRef(s))
+						s.parents = slice.AppendNew(s.parents, l.parentRef(s))
 					}
 				}
 			}
-			l.namespaces = appendNew(l.namespaces, e.Origin.Namespace)
+			l.namespaces = slice.AppendNew(l.namespaces, e.Origin.Namespace)
 		}
 	}
 }
@@ -254,7 +255,7 @@ func (m *migration) listenerObjects(in *source) (list []object.Object) {
 			Name: l.name, Hostname: new(gatewayv1.Hostname(at.Host)), Port: gatewayv1.PortNumber(at.Table.Port.Port), Protocol: gatewayv1.HTTPSProtocolType,
 			TLS: &gatewayv1.ListenerTLSConfig{CertificateRefs: []gatewayv1.SecretObjectReference{{Name: gatewayv1.ObjectName(l.secret)}}},
 		}
-		if namespaces := appendNew(l.namespaces, in.name.Namespace); len(namespaces) > 1 {
+		if namespaces := slice.AppendNew(l.namespaces, in.name.Namespace); len(namespaces) > 1 {
 			listed := metav1.LabelSelectorRequirement{Key: corev1.LabelMetadataName, Operator: metav1.LabelSelectorOpIn, Values: slices.Sorted(slices.Values(namespaces))}
 			entry.AllowedRoutes = &gatewayv1.AllowedRoutes{Namespaces: &gatewayv1.RouteNamespaces{
 				From: new(gatewayv1.NamespacesFromSelector), Selector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{listed}},
@@ -308,7 +309,7 @@ func (m *migration) verifyClients(s *site) {
 	}
 	mode := configv1.ClientCertificateRequired
 	for _, h := range c.Headers {
-		in.needs.headers = appendNew(in.needs.headers, configv1.ClientCertificateHeader{Name: configv1.ClientHeaderName(h.Name), From: configv1.ClientCertificateDetail(h.Detail)})
+		in.needs.headers = slice.AppendNew(in.needs.headers, configv1.ClientCertificateHeader{Name: configv1.ClientHeaderName(h.Name), From: configv1.ClientCertificateDetail(h.Detail)})
 		needsCertificate := func(own route.HeaderMatch) bool {
 			return own.Name == h.Name && !m.languages.matches(values(own), "NONE")
 		}

@@ -11,6 +11,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
@@ -57,7 +58,7 @@ func (f *finder) readEnvoyGateway() {
 
 // settings returns the sorted names of the fields that are set, except those that attach the policy.
 func (p attachedPolicy) settings() []string {
-	return filter(key.Sorted(p.fields, strings.Compare), func(name string) bool {
+	return slice.Where(key.Sorted(p.fields, strings.Compare), func(name string) bool {
 		return p.fields[name] != nil && name != "mergeType" && !slices.Contains(foreign.Fields(), name)
 	})
 }
@@ -181,7 +182,7 @@ func (f *finder) attachedChecks(s site, old listener) []routeCheck {
 	if isHTTP(s.route.Kind) {
 		list = append(list, f.inForce(extensionPolicy, s, old)...)
 	} else {
-		list = filter(list, func(c routeCheck) bool { return c.Path == authorizationPath && s.original.Kind != "UDPRoute" })
+		list = slice.Where(list, func(c routeCheck) bool { return c.Path == authorizationPath && s.original.Kind != "UDPRoute" })
 	}
 	if old.mayTerminateTLS() {
 		list = append(list, f.inForce(clientTrafficPolicy, s, old)...)
@@ -195,7 +196,7 @@ func (f *finder) inForce(kind object.Kind, s site, old listener) (list []routeCh
 	var winner *attachedPolicy
 	for _, t := range old.targets(s.original, s.section) {
 		anySection := t.Object == old.parent && old.Name == ""
-		here := filter(f.attached, func(p attachedPolicy) bool { return p.Key.Kind == kind && f.selects(p.Object, t, anySection) })
+		here := slice.Where(f.attached, func(p attachedPolicy) bool { return p.Key.Kind == kind && f.selects(p.Object, t, anySection) })
 		if len(here) == 0 || winner != nil && t.Object == s.original {
 			continue
 		}
@@ -203,7 +204,7 @@ func (f *finder) inForce(kind object.Kind, s site, old listener) (list []routeCh
 			here = here[:1]
 		}
 		for _, p := range here {
-			list = append(list, filter(p.checks, func(c routeCheck) bool { return winner == nil || !winner.overrides(c) })...)
+			list = append(list, slice.Where(p.checks, func(c routeCheck) bool { return winner == nil || !winner.overrides(c) })...)
 		}
 		if winner != nil && len(here) == 1 {
 			list = f.mergeAuthorization(list, *winner, here[0])
@@ -233,7 +234,7 @@ func (f *finder) mergeAuthorization(list []routeCheck, own, base attachedPolicy)
 			merged.Rules = a.Rules
 		}
 	}
-	list = filter(list, func(c routeCheck) bool {
+	list = slice.Where(list, func(c routeCheck) bool {
 		return c.Path != authorizationPath || c.Origin != own.Origin() && c.Origin != base.Origin()
 	})
 	return append(list, f.authorizationChecks(own.Object, merged)...)

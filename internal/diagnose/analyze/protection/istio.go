@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 )
@@ -54,7 +55,7 @@ type istioPolicy struct {
 
 func (f *finder) readIstio() {
 	f.istioGateways = map[object.Key][]listener{}
-	for _, o := range filter(f.Foreign, func(o *foreign.Object) bool { return o.Product == foreign.Istio }) {
+	for _, o := range slice.Where(f.Foreign, func(o *foreign.Object) bool { return o.Product == foreign.Istio }) {
 		switch o.Key.Kind {
 		case object.Gateway:
 			f.readIstioGateway(o)
@@ -121,5 +122,5 @@ func restricting(list []istioPolicy) []istioPolicy {
 	open := slices.ContainsFunc(list, func(p istioPolicy) bool {
 		return p.Action == "ALLOW" && p.Check.Name != malformedCheck && slices.ContainsFunc(p.Rules, func(r map[string]json.RawMessage) bool { return r != nil && len(r) == 0 })
 	})
-	return filter(list, func(p istioPolicy) bool { return !open || p.Action != "ALLOW" })
+	return slice.Where(list, func(p istioPolicy) bool { return !open || p.Action != "ALLOW" })
 }

@@ -12,6 +12,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
@@ -51,7 +52,7 @@ func (f *finder) readIstioGateway(o *foreign.Object) {
 		}
 	}
 	_ = o.Spec(&spec) // The well-formed fields still count.
-	pods := filter(f.Pods, func(p Pod) bool { return len(spec.Selector) > 0 && hasLabels(p.Labels, spec.Selector) })
+	pods := slice.Where(f.Pods, func(p Pod) bool { return len(spec.Selector) > 0 && hasLabels(p.Labels, spec.Selector) })
 	if len(pods) == 0 {
 		pods = []Pod{assumedPod("", spec.Selector)}
 	}
@@ -76,7 +77,7 @@ func (f *finder) istioListeners(hosts []string) (list []listener) {
 		routed := slices.ContainsFunc(f.istioHosts, func(v virtualService) bool {
 			return v.gateway == k && slices.ContainsFunc(v.hosts, func(host string) bool { return overlaps(hosts, host) })
 		})
-		list = append(list, filter(servers, func(l listener) bool { return routed && overlaps(hosts, l.host()) || slices.Contains(hosts, l.host()) })...)
+		list = append(list, slice.Where(servers, func(l listener) bool { return routed && overlaps(hosts, l.host()) || slices.Contains(hosts, l.host()) })...)
 	}
 	return list
 }
@@ -103,7 +104,7 @@ func (f *finder) istioRouteChecks(s site, old listener) (list []routeCheck) {
 		selected := old.gateway.Name != "" && (ofIstio || len(p.labels) > 0) && f.selectsPod(p, generated)
 		return p.atGateways && (named || selected || slices.ContainsFunc(pods, func(pod Pod) bool { return f.selectsPod(p, pod) }))
 	}
-	for _, p := range restricting(filter(f.istioPolicies, applies)) {
+	for _, p := range restricting(slice.Where(f.istioPolicies, applies)) {
 		list = append(list, routeCheck{p.Check, func(s site) string {
 			if f.isConvertedPerRule(p.Check, s) {
 				return ""

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 )
@@ -42,8 +43,8 @@ func (f *finder) checkIstioPod(pod meshedPod) {
 	if f.isIstioGateway(pod.Pod) {
 		return
 	}
-	own := filter(f.istioPolicies, func(p istioPolicy) bool { return p.atPods && f.selectsPod(p, pod.Pod) })
-	atWaypoints := filter(f.istioPolicies, func(p istioPolicy) bool { return p.atPods && len(p.TargetRefs) > 0 && f.targetsPod(p, pod.Pod) })
+	own := slice.Where(f.istioPolicies, func(p istioPolicy) bool { return p.atPods && f.selectsPod(p, pod.Pod) })
+	atWaypoints := slice.Where(f.istioPolicies, func(p istioPolicy) bool { return p.atPods && len(p.TargetRefs) > 0 && f.targetsPod(p, pod.Pod) })
 	for _, p := range slices.Concat(restricting(own), restricting(atWaypoints)) {
 		switch {
 		case p.Check.Name == malformedCheck, p.Check.Name == extensionCheck:
@@ -59,7 +60,7 @@ func (f *finder) checkIstioPod(pod meshedPod) {
 }
 
 func (f *finder) servicesOf(p Pod) []*corev1.Service {
-	return filter(f.services[p.Namespace], func(s *corev1.Service) bool { return hasLabels(p.Labels, s.Spec.Selector) })
+	return slice.Where(f.services[p.Namespace], func(s *corev1.Service) bool { return hasLabels(p.Labels, s.Spec.Selector) })
 }
 
 func (f *finder) namespaceLabels(name string) labels.Set {
@@ -138,7 +139,7 @@ func (f *finder) checkPeers(pod meshedPod) {
 			pod.record(levels[0].Check, pod.missingMutualTLS(pod.access.Enforced, func(port uint16) bool { return port != strict }))
 		}
 	}
-	deciding := filter(levels, func(p istioPolicy) bool { return !p.MTLS.inherits() })
+	deciding := slice.Where(levels, func(p istioPolicy) bool { return !p.MTLS.inherits() })
 	if len(deciding) > 0 && deciding[0].MTLS.isStrict() {
 		pod.record(deciding[0].Check, pod.missingMutualTLS(pod.access.Enforced, func(port uint16) bool { return !ports[port].inherits() }))
 	}

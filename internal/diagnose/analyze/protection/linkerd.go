@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 )
@@ -20,7 +21,7 @@ type linkerdCheck struct {
 
 func (f *finder) readLinkerd() {
 	f.linkerd = foreign.ReadLinkerdMesh(f.Objects)
-	own := filter(f.Foreign, func(o *foreign.Object) bool { return o.Product == foreign.Linkerd })
+	own := slice.Where(f.Foreign, func(o *foreign.Object) bool { return o.Product == foreign.Linkerd })
 	for _, o := range own {
 		var spec struct {
 			PodSelector, ExternalWorkloadSelector *metav1.LabelSelector

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
@@ -90,7 +91,7 @@ func (f *finder) attachments(k object.Key) (list []listener) {
 		if f.Objects[parent] == nil {
 			list = append(list, listener{Listener: gatewayv1.Listener{Name: ptr.Deref(ref.SectionName, "")}, parent: parent, gateway: parent})
 		}
-		list = append(list, filter(f.listenersOf(parent), func(l listener) bool {
+		list = append(list, slice.Where(f.listenersOf(parent), func(l listener) bool {
 			named := ptr.Deref(ref.SectionName, l.Name) == l.Name && ptr.Deref(ref.Port, l.Port) == l.Port
 			return named && carries(l.Protocol, k.Kind) && f.mayAllow(l, k.Namespace) && len(l.commonHosts(spec.Hostnames)) > 0
 		})...)
@@ -151,7 +152,7 @@ func (f *finder) predecessors(s site) []listener {
 		named = append(named, f.istioGateways[origin.Key]...)
 	}
 	named = s.closest(prefer(named, func(l listener) bool { return l.Name == s.Name }))
-	others := filter(f.attachments(s.original), func(l listener) bool { return l.gateway != s.gateway && (!f.Served[l.gateway] || l.class == "") })
+	others := slice.Where(f.attachments(s.original), func(l listener) bool { return l.gateway != s.gateway && (!f.Served[l.gateway] || l.class == "") })
 	if len(named) > 0 {
 		if slices.ContainsFunc(others, func(l listener) bool { return l.gateway == named[0].gateway }) {
 			return named
@@ -170,7 +171,7 @@ func (s site) closest(list []listener) []listener {
 	list = prefer(list, func(l listener) bool { return overlaps(s.hosts, l.host()) })
 	list = prefer(list, func(l listener) bool { return l.Protocol == s.Protocol || l.Protocol == "" })
 	list = prefer(list, func(l listener) bool { return l.Port == s.Port || l.Port == 0 })
-	return filter(list, func(l listener) bool {
+	return slice.Where(list, func(l listener) bool {
 		same := slices.ContainsFunc(list, func(other listener) bool { return other.gateway == l.gateway && other.host() == s.host() })
 		return !same || l.host() == s.host() || hostname.Covers(s.host(), l.host()) && !slices.Contains(s.siblings, l.host())
 	})
@@ -179,13 +180,13 @@ func (s site) closest(list []listener) []listener {
 // listenersForHosts returns the listeners of other controllers that name one of the hosts exactly. They still identify
 // the former place of a route whose parent was replaced.
 func (f *finder) listenersForHosts(hosts []string) []listener {
-	return filter(f.unserved, func(l listener) bool { return !hostname.IsWildcard(l.host()) && slices.Contains(hosts, l.host()) })
+	return slice.Where(f.unserved, func(l listener) bool { return !hostname.IsWildcard(l.host()) && slices.Contains(hosts, l.host()) })
 }
 
 // possiblePredecessors returns the listeners of other controllers that would accept the route. It may have come from
 // one of them, or be new.
 func (f *finder) possiblePredecessors(s site) []listener {
-	return s.closest(filter(f.unserved, func(l listener) bool {
+	return s.closest(slice.Where(f.unserved, func(l listener) bool {
 		return overlaps(s.hosts, l.host()) && carries(l.Protocol, s.route.Kind) && f.mayAllow(l, s.route.Namespace)
 	}))
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/selection"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
@@ -35,7 +36,7 @@ func (f *finder) checkPods() {
 	for i := range f.Namespaces {
 		n := &f.Namespaces[i]
 		for _, pod := range f.podsOf(n.Name) {
-			selecting := filter(n.Access, func(p podpolicy.Policy) bool { return p.Selects(pod.Labels) })
+			selecting := slice.Where(n.Access, func(p podpolicy.Policy) bool { return p.Selects(pod.Labels) })
 			p := meshedPod{pod, f, n, podpolicy.SumAccess(selecting, n.DefaultAccess, f.TrustDomain)}
 			f.checkIstioPod(p)
 			f.checkLinkerdPod(p)
@@ -46,14 +47,14 @@ func (f *finder) checkPods() {
 // podsOf returns the pods of a namespace that can join the mesh. A pod without labels stands for future pods, and
 // each selector that matches no pod gets one too.
 func (f *finder) podsOf(namespace string) []Pod {
-	pods := filter(f.Pods, func(p Pod) bool { return p.Namespace == namespace })
+	pods := slice.Where(f.Pods, func(p Pod) bool { return p.Namespace == namespace })
 	pods = append(pods, assumedPod(namespace, nil))
 	for _, selector := range slices.Concat(f.istioSelectors(namespace), f.linkerdSelectors(namespace)) {
 		if !slices.ContainsFunc(pods, func(p Pod) bool { return selector.Matches(labels.Set(p.Labels)) }) {
 			pods = append(pods, assumedPod(namespace, sampleLabels(selector)))
 		}
 	}
-	return filter(pods, func(p Pod) bool { return !p.Excluded })
+	return slice.Where(pods, func(p Pod) bool { return !p.Excluded })
 }
 
 func assumedPod(namespace string, set labels.Set) Pod {
@@ -85,12 +86,12 @@ func (p meshedPod) origins(policy podpolicy.Policy) []foreign.Origin {
 
 // replacements returns the valid, enforced policies that name the origin of a check.
 func (p meshedPod) replacements(c Check) []podpolicy.Policy {
-	return filter(p.access.Enforced, func(o podpolicy.Policy) bool { return o.Problem == "" && slices.Contains(p.origins(o), c.Origin) })
+	return slice.Where(p.access.Enforced, func(o podpolicy.Policy) bool { return o.Problem == "" && slices.Contains(p.origins(o), c.Origin) })
 }
 
 // unrelated returns the enforced policies that come from no conversion.
 func (p meshedPod) unrelated() []podpolicy.Policy {
-	return filter(p.access.Enforced, func(o podpolicy.Policy) bool { return len(p.origins(o)) == 0 })
+	return slice.Where(p.access.Enforced, func(o podpolicy.Policy) bool { return len(p.origins(o)) == 0 })
 }
 
 func (p meshedPod) isIsolated() bool {

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
@@ -126,19 +127,9 @@ const (
 	egressCheck      = "restriction of outside destinations"
 )
 
-// filter returns a new list of the items that pass a test.
-func filter[T any](list []T, keep func(T) bool) (kept []T) {
-	for _, item := range list {
-		if keep(item) {
-			kept = append(kept, item)
-		}
-	}
-	return kept
-}
-
-// prefer is like filter, but returns the whole list if no item passes.
+// prefer is like [slice.Where], but returns the whole list if no item passes.
 func prefer[T any](list []T, keep func(T) bool) []T {
-	if kept := filter(list, keep); len(kept) > 0 {
+	if kept := slice.Where(list, keep); len(kept) > 0 {
 		return kept
 	}
 	return list

@@ -6,6 +6,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
@@ -145,7 +146,7 @@ func (f *finder) sitesOf(k object.Key) (list []site) {
 	if origins := f.originsOf(k); len(origins) == 1 && origins[0].Key.Kind == clientTrafficPolicy && !foreign.IsEdited(f.Objects[k]) {
 		return nil // The route replaces a listener's health check, which precedes all access checks.
 	}
-	for _, l := range filter(f.attachments(k), func(l listener) bool { return f.Served[l.parent] }) {
+	for _, l := range slice.Where(f.attachments(k), func(l listener) bool { return f.Served[l.parent] }) {
 		s := f.newSite(k, l)
 		for _, r := range rulesOf(f.Objects[k]) {
 			s.rule = r

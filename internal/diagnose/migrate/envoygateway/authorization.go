@@ -9,6 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 )
 
 const rulesField = "spec.authorization.rules"
@@ -61,8 +62,6 @@ func (a *authorization) restricts() bool {
 	return a != nil && (a.DefaultAction != "Allow" || len(a.decisive()) > 0)
 }
 
-func allAddresses() []configv1.CIDR { return []configv1.CIDR{"0.0.0.0/0", "::/0"} }
-
 // convertAuthorization turns rules, of which the first match decides, into lists in which a denial always wins. It
 // returns the claims that a token needs, or nil.
 func (b *authBuilder) convertAuthorization(spec securitySpec) *jwtPrincipal {
@@ -88,7 +87,7 @@ func (b *authBuilder) convertAuthorization(spec securitySpec) *jwtPrincipal {
 	filter := configv1.ClientIPFilter{Deny: cidrs(denied)}
 	switch {
 	case len(rules) == 0:
-		filter.Deny = allAddresses()
+		filter.Deny = migrate.AllAddresses()
 	case in.DefaultAction != "Allow":
 		filter.Allow = cidrs(allowed)
 	}
@@ -139,7 +138,7 @@ func unite(rules []authorizationRule) *jwtPrincipal {
 		if !equal(rest, common) {
 			return nil
 		}
-		all = appendNew(all, values...)
+		all = slice.AppendNew(all, values...)
 	}
 	if last := len(common.Claims) - 1; last >= 0 {
 		common.Claims[last].Values = all
@@ -149,7 +148,7 @@ func unite(rules []authorizationRule) *jwtPrincipal {
 
 func cidrs(prefixes []netip.Prefix) (out []configv1.CIDR) {
 	for _, p := range prefixes {
-		out = appendNew(out, configv1.CIDR(p.String()))
+		out = slice.AppendNew(out, configv1.CIDR(p.String()))
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/migrate"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -229,7 +230,7 @@ func (l *listener) trustedProxies(e effective, in addressDetection) *configv1.Tr
 		l.close(e, field+".failClosed", "Aether cannot require the header")
 	}
 	e.Differs(field, "every peer may still set this header; narrow clients.trustedProxies.cidrs to your proxies")
-	return &configv1.TrustedProxies{CIDRs: allAddresses(), AddressHeader: in.CustomHeader.Name}
+	return &configv1.TrustedProxies{CIDRs: migrate.AllAddresses(), AddressHeader: in.CustomHeader.Name}
 }
 
 // convertHealthChecks adds a public route for the path on which Envoy Gateway answers a load balancer's probes.

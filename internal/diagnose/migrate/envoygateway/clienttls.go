@@ -11,6 +11,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
 )
@@ -59,7 +60,7 @@ func algorithms[T ~string](s *source, field string, entries []string, supported 
 	for _, entry := range entries {
 		for name := range strings.SplitSeq(strings.Trim(entry, "[]"), "|") {
 			if slices.Contains(supported, T(name)) {
-				out = appendNew(out, T(name))
+				out = slice.AppendNew(out, T(name))
 			} else {
 				s.Unsupported(field, "%s cannot be selected in Aether", name)
 			}

@@ -9,6 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/diagnose/slice"
 )
 
 type loadBalancer struct {
@@ -97,7 +98,7 @@ func (g *gateway) adoptConnections(e effective, in trafficSpec) {
 		case "connect", "connect-udp", "h2c":
 			e.Unsupported("spec.httpUpgrade", "%s would let clients bypass routes", upgrade.Type)
 		default:
-			clients.Upgrades = appendNew(clients.Upgrades, protocol)
+			clients.Upgrades = slice.AppendNew(clients.Upgrades, protocol)
 		}
 	}
 }

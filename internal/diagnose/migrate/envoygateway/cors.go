@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/diagnose/slice"
 )
 
 type cors struct {
@@ -46,7 +47,7 @@ func (b *ruleBuilder) convertCORS() {
 		AllowOrigins:     wildcardSet(in.AllowOrigins),
 		AllowMethods:     wildcardSet(in.AllowMethods),
 		AllowHeaders:     wildcardSet(in.AllowHeaders),
-		ExposeHeaders:    appendNew(nil, in.ExposeHeaders...),
+		ExposeHeaders:    slice.AppendNew(nil, in.ExposeHeaders...),
 		AllowCredentials: unlessZero(in.AllowCredentials),
 		MaxAge:           ptr.Deref(e.seconds("spec.cors.maxAge", in.MaxAge, bounds{1, math.MaxInt32}), 0),
 	}})
@@ -58,7 +59,7 @@ func wildcardSet[T ~string](values []T) []T {
 	if slices.Contains(values, "*") {
 		return []T{"*"}
 	}
-	return appendNew(nil, values...)
+	return slice.AppendNew(nil, values...)
 }
 
 // grpcWeb returns the settings for gRPC-Web, which Envoy Gateway serves on every GRPCRoute.
@@ -73,7 +74,7 @@ func (c *converter) grpcWeb(v *variant) *trafficv1.GRPCWeb {
 			out.AllowOrigins = wildcardSet(in.AllowOrigins)
 			out.AllowCredentials = in.AllowCredentials
 			for _, name := range in.ExposeHeaders {
-				out.ExposeHeaders = appendNew(out.ExposeHeaders, trafficv1.KeyName(name))
+				out.ExposeHeaders = slice.AppendNew(out.ExposeHeaders, trafficv1.KeyName(name))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -88,7 +89,7 @@ func headerNames[T ~string](b *authBuilder, field string, names []string) (out [
 			b.Info(field, "%s is dropped; Envoy Gateway compares whole names, so it never matched", name)
 			continue
 		}
-		out = appendNew(out, T(strings.ToLower(name)))
+		out = slice.AppendNew(out, T(strings.ToLower(name)))
 	}
 	return out
 }

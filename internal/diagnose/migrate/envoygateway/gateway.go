@@ -12,6 +12,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -234,7 +235,7 @@ func (g *gateway) allowMergedListeners() {
 	}
 	names := metav1.LabelSelectorRequirement{Key: corev1.LabelMetadataName, Operator: metav1.LabelSelectorOpIn}
 	for _, p := range g.parents[1:] {
-		names.Values = appendNew(names.Values, p.key.Namespace)
+		names.Values = slice.AppendNew(names.Values, p.key.Namespace)
 	}
 	g.object.Spec.AllowedListeners = &gatewayv1.AllowedListeners{Namespaces: &gatewayv1.ListenerNamespaces{
 		From:     new(gatewayv1.NamespacesFromSelector),

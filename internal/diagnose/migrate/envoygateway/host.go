@@ -6,6 +6,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"
@@ -29,7 +30,7 @@ func (v *variant) virtualHosts() (out []virtualHost) {
 		for _, own := range names {
 			name, overlaps := hostname.Intersect(string(own), string(ptr.Deref(l.Hostname, hostname.Any)))
 			if overlaps && l.mayAllow(v.Key.Namespace) {
-				out = appendNew(out, virtualHost{l, name})
+				out = slice.AppendNew(out, virtualHost{l, name})
 			}
 		}
 	}
@@ -81,7 +82,7 @@ func (c *converter) isolateHosts(v *variant, hosts virtualHosts) {
 		case v.old.kind == object.GRPCRoute:
 			v.Differs("spec.hostnames", "a request for %s that matches no rule can reach the routes of a wildcard; add a rule without matches", h.name)
 		default:
-			names = appendNew(names, h.name)
+			names = slice.AppendNew(names, h.name)
 			listeners[h.name] = append(listeners[h.name], h.listener)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -122,7 +123,7 @@ func (c *converter) checkOrder(v *variant, hosts virtualHosts) {
 				v.Differs(field, "can take requests that also match spec.rules[%d] of %s, which Envoy Gateway ranks higher; make the matches exclusive", rival.index, rival.v.Key)
 				if c.bypasses(m, rival, h.listener) {
 					v.Unsupported(field, "would bypass the checks of spec.rules[%d] of %s, so it denies all requests, with its whole route if it has no name", rival.index, rival.v.Key)
-					closed = appendNew(closed, target{v.result, m.rule().section()})
+					closed = slice.AppendNew(closed, target{v.result, m.rule().section()})
 				}
 			}
 		}

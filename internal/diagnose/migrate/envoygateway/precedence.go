@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -107,13 +108,13 @@ func (c *converter) targets(s *source) (out []target) {
 		spec.TargetRefs = append(spec.TargetRefs, *spec.TargetRef)
 	}
 	for _, ref := range spec.TargetRefs {
-		out = appendNew(out, target{object.Key{Kind: ref.Kind, Namespace: s.Key.Namespace, Name: ref.Name}, ref.SectionName})
+		out = slice.AppendNew(out, target{object.Key{Kind: ref.Kind, Namespace: s.Key.Namespace, Name: ref.Name}, ref.SectionName})
 	}
 	for _, selector := range spec.TargetSelectors {
 		s.Differs("spec.targetSelectors", "the result names the objects that match now; add later ones to it yourself")
 		for _, k := range key.Sorted(c.Objects, object.Key.Compare) {
 			if k.Kind == selector.Kind && matches(&selector.LabelSelector, c.Objects[k].GetLabels()) && c.selectsNamespace(s, selector, k) {
-				out = appendNew(out, target{Key: k})
+				out = slice.AppendNew(out, target{Key: k})
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -69,7 +70,7 @@ func (c *converter) errorPages(e effective, overrides []responseOverride, at sit
 				e.Unsupported(field+".match", "Aether replaces only responses with the statuses 400 to 599")
 			}
 			for code := max(low, 400); code <= min(high, 599); code++ {
-				page.Codes = appendNew(page.Codes, code)
+				page.Codes = slice.AppendNew(page.Codes, code)
 			}
 		}
 		if in.Redirect != nil {

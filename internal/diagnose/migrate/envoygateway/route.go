@@ -7,6 +7,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"
@@ -79,7 +80,7 @@ func (r *route) isHTTP() bool { return r.kind == object.HTTPRoute || r.kind == o
 func (r *route) targets() []target {
 	out := []target{{Key: r.key()}}
 	for _, rule := range r.rules {
-		out = appendNew(out, target{r.key(), rule.section()})
+		out = slice.AppendNew(out, target{r.key(), rule.section()})
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -78,7 +79,7 @@ func (b *ruleBuilder) convertBackends() {
 	for i, ref := range b.backends {
 		field := fmt.Sprintf("%s.backendRefs[%d]", b.field, i)
 		to := b.convertBackend(field, ref)
-		b.backendHosts = appendNew(b.backendHosts, to.hostname)
+		b.backendHosts = slice.AppendNew(b.backendHosts, to.hostname)
 		switch {
 		case to.unverifiedTLS != nil && !b.route.isHTTP():
 			b.v.Unsupported(field, "a layer 4 route cannot use TLS without verification")

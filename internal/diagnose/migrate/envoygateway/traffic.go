@@ -12,6 +12,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/diagnose/slice"
 )
 
 const defaultRequestTimeout gatewayv1.Duration = "15s"
@@ -166,7 +167,7 @@ func (s *source) convertRetry(in *retry, out *trafficv1.TrafficPolicySpec) {
 		default:
 			s.Differs(field, "the trigger %s is dropped; on a GRPCRoute, retry.codes also stand for gRPC statuses", trigger)
 		}
-		out.Retry.Codes = appendNew(out.Retry.Codes, codes...)
+		out.Retry.Codes = slice.AppendNew(out.Retry.Codes, codes...)
 		if trigger == "reset" || trigger == "gateway-error" || trigger == "5xx" {
 			out.RetryNonIdempotent = new(true)
 		}
@@ -190,7 +191,7 @@ func (s *source) compression(in trafficSpec) *trafficv1.Compression {
 		out.MinBytes = s.count(field, new(size.Value()), bounds{0, math.MaxInt32})
 	}
 	for _, entry := range entries {
-		out.Algorithms = appendNew(out.Algorithms, entry.Type)
+		out.Algorithms = slice.AppendNew(out.Algorithms, entry.Type)
 	}
 	return out
 }

@@ -3,7 +3,6 @@ package envoygateway
 import (
 	"encoding/json"
 	"math"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -24,16 +23,6 @@ func unlessZero[T any](value T) *T {
 		return nil
 	}
 	return &value
-}
-
-// appendNew appends the values that a list lacks.
-func appendNew[T comparable](list []T, values ...T) []T {
-	for _, v := range values {
-		if !slices.Contains(list, v) {
-			list = append(list, v)
-		}
-	}
-	return list
 }
 
 // bounds is the range of a field in Aether.

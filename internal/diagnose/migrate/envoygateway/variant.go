@@ -9,6 +9,7 @@ import (
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -77,8 +78,8 @@ func (c *converter) variants(r *route) (out []*variant) {
 				i = len(out)
 				out = append(out, &variant{Subject: c.Native(r.key()), old: r, inputs: inputs})
 			}
-			out[i].listeners = appendNew(out[i].listeners, l)
-			out[i].gateways = appendNew(out[i].gateways, l.parent.gateway)
+			out[i].listeners = slice.AppendNew(out[i].listeners, l)
+			out[i].gateways = slice.AppendNew(out[i].gateways, l.parent.gateway)
 		}
 	}
 	return out

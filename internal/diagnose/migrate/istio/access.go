@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -27,7 +28,7 @@ func (c *converter) convertAccess() {
 
 func (c *converter) convertBinding(b *binding) {
 	var rules []accessRule
-	for _, whole := range where(b.clauses, func(cl clause) bool { return b.tokens == nil || !cl.has(queryAttribute) }) {
+	for _, whole := range slice.Where(b.clauses, func(cl clause) bool { return b.tokens == nil || !cl.has(queryAttribute) }) {
 		for _, cl := range b.separateHostPorts(whole) {
 			for _, r := range c.rulesOf(b, cl) {
 				rules = mergeRule(rules, r)

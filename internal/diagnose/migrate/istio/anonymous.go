@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 )
@@ -50,7 +51,7 @@ func (c *converter) namedPorts(s scope) []int32 {
 
 // denyDisabledPorts denies the ports on which a rule requires an identity that Istio never sees.
 func (c *converter) denyDisabledPorts(b *binding) {
-	clauses := where(b.clauses, func(cl clause) bool { return slices.ContainsFunc(cl.only(callerAttributes...).conditions, b.favors) })
+	clauses := slice.Where(b.clauses, func(cl clause) bool { return slices.ContainsFunc(cl.only(callerAttributes...).conditions, b.favors) })
 	if len(clauses) == 0 || b.ambient || !b.atPod() || !slices.ContainsFunc(c.peers, (*peerPolicy).disablesAnyPort) {
 		return
 	}
@@ -58,9 +59,9 @@ func (c *converter) denyDisabledPorts(b *binding) {
 	named := c.namedPorts(b.scope)
 	for _, p := range c.peers {
 		s := c.scope(b.namespace, labels.Merge(b.labels, p.labels))
-		ports := where(named, func(port int32) bool {
+		ports := slice.Where(named, func(port int32) bool {
 			return slices.Contains(c.disabledBy(b.scope, port), p) && slices.ContainsFunc(clauses, func(cl clause) bool { return cl.hasPort(port) }) &&
-				c.admits(where(c.overlapping(s), (*binding).atPod), s, anonymous, port) != yes
+				c.admits(slice.Where(c.overlapping(s), (*binding).atPod), s, anonymous, port) != yes
 		})
 		if len(ports) == 0 {
 			continue

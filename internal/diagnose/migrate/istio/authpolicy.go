@@ -9,6 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -23,7 +24,7 @@ func (c *converter) protect(g *gateway) {
 		g.policies = append(g.policies, p)
 	}
 	if slices.ContainsFunc(verifiersOf(g.policies), func(v verifier) bool { return !v.hasUniformHeaders() }) {
-		for _, p := range where(g.policies, func(p *policy) bool { return p.tokens != nil }) {
+		for _, p := range slice.Where(g.policies, func(p *policy) bool { return p.tokens != nil }) {
 			p.Close("spec.jwtRules", mixedHeaders)
 		}
 	}
@@ -46,7 +47,7 @@ func (c *converter) protect(g *gateway) {
 			p.Differs("", "a request without a route gets 404, and one without a required token 401")
 		}
 	}
-	for _, spec := range where(specs, func(spec configv1.AuthPolicySpec) bool { return !spec.Public }) {
+	for _, spec := range slice.Where(specs, func(spec configv1.AuthPolicySpec) bool { return !spec.Public }) {
 		spec.Binding = !g.perRule
 		spec.TargetRefs = []policyTarget{target(object.Gateway, g.Name, "")}
 		o := addAuthPolicy(g.subject, nameOf(g), spec)
@@ -60,7 +61,7 @@ func (c *converter) protect(g *gateway) {
 // verifies the token, which the service may add. A binding policy keeps that order.
 func (g *gateway) authSpecs(d decision) []configv1.AuthPolicySpec {
 	if d.denied {
-		d.clientIP.Deny = allAddresses()
+		d.clientIP.Deny = migrate.AllAddresses()
 	}
 	spec := configv1.AuthPolicySpec{Public: d.isOpen()}
 	if len(d.clientIP.Allow)+len(d.clientIP.Deny) > 0 {
@@ -146,7 +147,7 @@ func (c *converter) guard(g *gateway, l *listener, host string, e entry) (list [
 		own.match = p.Match
 		own.auth = g.authSpecs(p.decision)
 		// Istio removes the claim headers from requests without a token too.
-		own.removeHeaders(where(g.claimHeaders(), func(name string) bool { return !slices.Contains(p.identityHeaders(), name) }))
+		own.removeHeaders(slice.Where(g.claimHeaders(), func(name string) bool { return !slices.Contains(p.identityHeaders(), name) }))
 		if p.denied {
 			own.action = action{name: "denied", traffic: respond(statusForbidden)}
 		}

@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -68,7 +69,7 @@ func (g *gateway) prepareFor(v *virtualService, service *corev1.Service, port in
 
 // subsetService returns a Service for the pods of a subset, and adds it on its first use. The rule may be nil.
 func subsetService(rule *destinationRule, whole *corev1.Service, name string) (key.Name, error) {
-	found := where(cmp.Or(rule, &destinationRule{}).Subsets, func(s subset) bool { return s.Name == name })
+	found := slice.Where(cmp.Or(rule, &destinationRule{}).Subsets, func(s subset) bool { return s.Name == name })
 	if len(found) == 0 || len(whole.Spec.Selector) == 0 || labels.Conflicts(whole.Spec.Selector, found[0].Labels) {
 		return key.Name{}, fmt.Errorf("no DestinationRule selects pods of %s as the subset %s", nameOf(whole), name)
 	}

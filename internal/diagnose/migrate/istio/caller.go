@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/key"
 )
@@ -173,7 +174,7 @@ func (c *converter) callerRules(has func(identity) bool) (rules []configv1.Acces
 // callersOf returns the rules for the callers of a clause.
 func (c *converter) callersOf(b *binding, cl clause) []configv1.AccessPolicyRule {
 	for _, cond := range cl.only(principalAttribute).conditions {
-		for _, value := range where(cond.values, func(value string) bool { return c.otherDomain(value) != "" }) {
+		for _, value := range slice.Where(cond.values, func(value string) bool { return c.otherDomain(value) != "" }) {
 			b.Unsupported(cl.field, "%s is not in the mesh's trust domain, so that caller gets no access; check that the input has the ConfigMap istio", value)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -61,17 +62,17 @@ type clause struct {
 
 func (cl clause) with(a attribute, name string, values, notValues []string) clause {
 	both := []condition{{a, name, values, false}, {a, name, notValues, true}}
-	cl.conditions = slices.Concat(cl.conditions, where(both, func(cond condition) bool { return len(cond.values) > 0 }))
+	cl.conditions = slices.Concat(cl.conditions, slice.Where(both, func(cond condition) bool { return len(cond.values) > 0 }))
 	return cl
 }
 
 func (cl clause) only(list ...attribute) clause {
-	cl.conditions = where(cl.conditions, func(cond condition) bool { return slices.Contains(list, cond.attribute) })
+	cl.conditions = slice.Where(cl.conditions, func(cond condition) bool { return slices.Contains(list, cond.attribute) })
 	return cl
 }
 
 func (cl clause) except(list ...attribute) clause {
-	cl.conditions = where(cl.conditions, func(cond condition) bool { return !slices.Contains(list, cond.attribute) })
+	cl.conditions = slice.Where(cl.conditions, func(cond condition) bool { return !slices.Contains(list, cond.attribute) })
 	return cl
 }
 

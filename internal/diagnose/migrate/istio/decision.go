@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 )
 
 // checks holds the settings of an AuthPolicy.
@@ -38,7 +39,7 @@ type remainder struct {
 }
 
 func (s *splitter) remainders(r region, action policyAction) (list []remainder) {
-	for _, p := range where(s.gateway.policies, func(p *policy) bool { return p.action == action }) {
+	for _, p := range slice.Where(s.gateway.policies, func(p *policy) bool { return p.action == action }) {
 		matches := s.matcherFor(p, r)
 		for _, cl := range p.clauses {
 			if s.opaque && cl.readsRequests() {
@@ -48,7 +49,7 @@ func (s *splitter) remainders(r region, action policyAction) (list []remainder) 
 				cl = cl.except(requestAttributes...)
 			}
 			if cl.holds(matches) != no {
-				cl.conditions = where(cl.conditions, func(cond condition) bool { return cond.holds(matches) == maybe })
+				cl.conditions = slice.Where(cl.conditions, func(cond condition) bool { return cond.holds(matches) == maybe })
 				list = append(list, remainder{p, cl})
 			}
 		}

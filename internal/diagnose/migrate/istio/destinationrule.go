@@ -14,6 +14,7 @@ import (
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"
@@ -93,7 +94,7 @@ type destinationRule struct {
 
 // destinationRule returns the oldest of the most specific rules for a Service, or nil.
 func (c *converter) destinationRule(service key.Name) *destinationRule {
-	found := where(c.destinations, func(r *destinationRule) bool { return hostname.Covers(r.Host, hostOf(service)) })
+	found := slice.Where(c.destinations, func(r *destinationRule) bool { return hostname.Covers(r.Host, hostOf(service)) })
 	if len(found) == 0 {
 		return nil
 	}

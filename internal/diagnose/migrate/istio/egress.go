@@ -10,6 +10,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
@@ -66,7 +67,7 @@ func (c *converter) readServiceEntries() (list []serviceEntry) {
 		for _, endpoint := range e.Endpoints {
 			redirects = redirects || !slices.Contains(slices.Concat(e.Hosts, e.Addresses), endpoint.Address)
 		}
-		guards := where(c.egressGuards, func(g egressGuard) bool { return g.applies(e) })
+		guards := slice.Where(c.egressGuards, func(g egressGuard) bool { return g.applies(e) })
 		switch {
 		case !valid:
 		case len(guards) > 0:
@@ -112,7 +113,7 @@ func (c *converter) readSidecars() (list []sidecar) {
 // defaultSidecar returns the settings for the pods that no Sidecar selects by label.
 func (c *converter) defaultSidecar(sidecars []sidecar, namespace string) sidecar {
 	for _, level := range []string{namespace, c.Istio.RootNamespace} {
-		if found := where(sidecars, func(s sidecar) bool { return s.namespace == level && len(s.labels) == 0 }); len(found) > 0 {
+		if found := slice.Where(sidecars, func(s sidecar) bool { return s.namespace == level && len(s.labels) == 0 }); len(found) > 0 {
 			return found[0]
 		}
 	}
@@ -129,7 +130,7 @@ func (c *converter) defaultSidecar(sidecars []sidecar, namespace string) sidecar
 
 func (c *converter) convertEgress() {
 	entries, sidecars := c.readServiceEntries(), c.readSidecars()
-	for _, s := range where(sidecars, func(s sidecar) bool { return s.registryOnly && !slices.Contains(s.hosts, "*/*") }) {
+	for _, s := range slice.Where(sidecars, func(s sidecar) bool { return s.registryOnly && !slices.Contains(s.hosts, "*/*") }) {
 		c.denyUnlistedServices(s, sidecars)
 	}
 	c.denyUnexportedServices(sidecars)
@@ -141,7 +142,7 @@ func (c *converter) convertEgress() {
 		}
 		rest.scope = c.scope(namespace, nil)
 		var earlier []scope
-		for _, s := range append(where(sidecars, func(s sidecar) bool { return s.namespace == namespace && len(s.labels) > 0 }), rest) {
+		for _, s := range append(slice.Where(sidecars, func(s sidecar) bool { return s.namespace == namespace && len(s.labels) > 0 }), rest) {
 			shadowed := slices.ContainsFunc(earlier, func(o scope) bool { return selects(o.labels, s.labels) })
 			switch {
 			case shadowed, !s.registryOnly && !rest.registryOnly:
@@ -149,7 +150,7 @@ func (c *converter) convertEgress() {
 				c.restrictEgress(sidecar{Subject: s.Subject, scope: s.scope, registryOnly: true}, nil, nil)
 				s.Unsupported("", "allows no outside destination in %s, because an EnvoyFilter may check those calls", namespace)
 			default:
-				c.restrictEgress(s, where(earlier, s.overlaps), entries)
+				c.restrictEgress(s, slice.Where(earlier, s.overlaps), entries)
 			}
 			earlier = append(earlier, s.scope)
 		}
@@ -160,7 +161,7 @@ func (c *converter) convertEgress() {
 func (c *converter) restrictEgress(s sidecar, others []scope, entries []serviceEntry) {
 	const maxRules = 32
 	name := key.Name{Namespace: s.namespace, Name: s.Key.Name}
-	rules := []configv1.EgressRule{{CIDRs: allAddresses()}}
+	rules := []configv1.EgressRule{{CIDRs: migrate.AllAddresses()}}
 	s.Fallback(migrate.DenyEgress(s.namespace, s.selector()))
 	var sources []serviceEntry
 	if s.registryOnly {
@@ -217,7 +218,7 @@ func (e serviceEntry) rules(hosts []string) []configv1.EgressRule {
 	if len(e.Addresses) == 0 && (len(byAddress.Ports) > 0 || !strings.HasPrefix(e.Resolution, "DNS")) {
 		e.Differs("spec.hosts", "only the addresses of these hosts are reachable, while Istio accepts any dialed address")
 	}
-	return where([]configv1.EgressRule{byName, byAddress}, func(r configv1.EgressRule) bool { return len(r.Ports) > 0 })
+	return slice.Where([]configv1.EgressRule{byName, byAddress}, func(r configv1.EgressRule) bool { return len(r.Ports) > 0 })
 }
 
 // cidrsOf keeps a malformed value, so that the validation of the result reports it.

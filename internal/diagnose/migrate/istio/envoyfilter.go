@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/routing/foreign"
 )
 
@@ -72,7 +73,7 @@ func (c *converter) readFilters() {
 		}
 		p := &policy{Subject: s}
 		p.denyAll()
-		switch contexts := where(distinct(contexts), func(name string) bool { return name != outboundContext }); {
+		switch contexts := slice.Where(distinct(contexts), func(name string) bool { return name != outboundContext }); {
 		case slices.Equal(contexts, []string{"GATEWAY"}) && len(spec.TargetRefs) == 0:
 			c.attachToGateways(p, spec.WorkloadSelector.Labels)
 		case len(contexts) > 0:

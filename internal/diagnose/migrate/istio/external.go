@@ -12,6 +12,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/key"
 )
@@ -41,7 +42,7 @@ type authorizer struct {
 // external converts the provider of a CUSTOM policy, or returns nil.
 func (c *converter) external(s *migrate.Subject, name string) *configv1.AccessExternalAuth {
 	const field, maxTimeout = "spec.provider", 30 * time.Second
-	found := where(c.settings.ExtensionProviders, func(p extensionProvider) bool { return p.Name == name })
+	found := slice.Where(c.settings.ExtensionProviders, func(p extensionProvider) bool { return p.Name == name })
 	if len(found) == 0 {
 		s.Unsupported(field, "no extension provider has the name %q; add the ConfigMap istio to the input", name)
 		return nil

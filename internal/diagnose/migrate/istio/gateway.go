@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
@@ -122,7 +123,7 @@ func (c *converter) gatewaysFor(s *migrate.Subject, selector labels.Set) []*gate
 		g.assumed = true
 		s.Differs("spec.selector", "matches no workload of the input, so the proxies and their Secrets are assumed to be in %s", name.Namespace)
 	}
-	return where(c.gateways, selected)
+	return slice.Where(c.gateways, selected)
 }
 
 func (c *converter) newGateway(s *migrate.Subject, workload key.Name, pod *corev1.Pod) *gateway {
@@ -175,7 +176,7 @@ func (g *gateway) backends() *configv1.BackendPolicy {
 
 // copyService keeps the settings that decide who can reach the gateway.
 func (c *converter) copyService(g *gateway) {
-	found := where(c.services[g.workload.Namespace], func(s *corev1.Service) bool {
+	found := slice.Where(c.services[g.workload.Namespace], func(s *corev1.Service) bool {
 		return len(s.Spec.Selector) > 0 && selects(s.Spec.Selector, g.pod.Labels)
 	})
 	if len(found) == 0 {
@@ -184,7 +185,7 @@ func (c *converter) copyService(g *gateway) {
 		return
 	}
 	g.service = found[max(0, slices.IndexFunc(found, func(s *corev1.Service) bool { return s.Name == g.workload.Name }))]
-	for _, s := range where(found, func(s *corev1.Service) bool { return s != g.service }) {
+	for _, s := range slice.Where(found, func(s *corev1.Service) bool { return s != g.service }) {
 		g.subject.Differs("", "Service %s also selects Istio's proxies, and is not converted", nameOf(s))
 	}
 	g.parameters.Spec.Service = ingressnginx.ServiceSettings(g.service)

@@ -11,6 +11,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
@@ -44,8 +45,8 @@ type routeDrafts []*routeDraft
 func (all *routeDrafts) add(table []entry, parent gatewayv1.ParentReference, host string) {
 	for len(table) > 0 {
 		owner := table[0].owner
-		own := where(table, func(e entry) bool { return e.owner == owner })
-		table = where(table, func(e entry) bool { return e.owner != owner })
+		own := slice.Where(table, func(e entry) bool { return e.owner == owner })
+		table = slice.Where(table, func(e entry) bool { return e.owner != owner })
 		hosts := strings.Fields(host)
 		i := slices.IndexFunc(*all, func(d *routeDraft) bool {
 			return d.has(own) && slices.Equal(d.hosts, hosts) && len(d.parents) < maxParents
@@ -130,20 +131,20 @@ func (d *routeDraft) addRoute(rules []action) {
 	for _, a := range rules {
 		o.Spec.Rules = append(o.Spec.Rules, a.rule)
 		for _, spec := range a.auth {
-			auth = appendNew(auth, spec)
+			auth = slice.AppendNew(auth, spec)
 		}
 		if !reflect.ValueOf(a.traffic).IsZero() {
-			traffic = appendNew(traffic, a.traffic)
+			traffic = slice.AppendNew(traffic, a.traffic)
 		}
 	}
 	targets := func(has func(action) bool) (list []policyTarget) {
-		for _, a := range where(rules, has) {
+		for _, a := range slice.Where(rules, has) {
 			list = append(list, target(object.HTTPRoute, o.Name, *a.rule.Name))
 		}
 		return list
 	}
 	for _, spec := range auth {
-		spec.TargetRefs = targets(func(a action) bool { return contains(a.auth, spec) })
+		spec.TargetRefs = targets(func(a action) bool { return slice.Contains(a.auth, spec) })
 		addAuthPolicy(s, nameOf(o), spec)
 	}
 	for _, spec := range traffic {

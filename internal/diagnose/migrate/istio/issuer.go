@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 )
 
 const (
@@ -183,7 +184,7 @@ func (v verifier) forPods() *configv1.AccessJWT {
 func (v verifier) forGateways(m *configv1.JWTMatch) *configv1.JWTAuth {
 	out := &configv1.JWTAuth{FromHeader: configv1.AuthHeaderName(v.header), FromCookie: v.cookie}
 	out.RequiredClaims, out.ClaimHeaders = m.RequiredClaims, v.claimHeaders()
-	for _, r := range where(v.rules, func(r jwtRule) bool { return m.Issuers == nil || slices.Contains(m.Issuers, r.Issuer) }) {
+	for _, r := range slice.Where(v.rules, func(r jwtRule) bool { return m.Issuers == nil || slices.Contains(m.Issuers, r.Issuer) }) {
 		p := configv1.JWTProvider{Issuer: r.Issuer, Audiences: r.Audiences}
 		switch {
 		case r.Keys != "":

@@ -7,7 +7,6 @@ package istio
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -107,16 +106,6 @@ func truthOf(holds bool) truth {
 
 func (t truth) not() truth { return yes - t }
 
-// where returns the elements that satisfy a condition.
-func where[T any](list []T, keep func(T) bool) (out []T) {
-	for _, item := range list {
-		if keep(item) {
-			out = append(out, item)
-		}
-	}
-	return out
-}
-
 // distinct returns the sorted elements of lists.
 func distinct[T cmp.Ordered](lists ...[]T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
@@ -134,15 +123,4 @@ func indexed(field string, i int) string { return fmt.Sprintf("%s[%d]", field, i
 
 func nameOf(o metav1.Object) key.Name {
 	return key.Name{Namespace: o.GetNamespace(), Name: o.GetName()}
-}
-
-func contains[T any](list []T, item T) bool {
-	return slices.ContainsFunc(list, func(other T) bool { return reflect.DeepEqual(item, other) })
-}
-
-func appendNew[T any](list []T, item T) []T {
-	if contains(list, item) {
-		return list
-	}
-	return append(list, item)
 }

@@ -14,6 +14,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"
@@ -125,7 +126,7 @@ func (g *gateway) listenerFor(template gatewayv1.Listener, host string) *listene
 	if template.Protocol == gatewayv1.TCPProtocolType {
 		host = hostname.Any
 	}
-	if found := where(g.listeners, func(l *listener) bool { return l.Port == template.Port && l.host == host }); len(found) > 0 {
+	if found := slice.Where(g.listeners, func(l *listener) bool { return l.Port == template.Port && l.host == host }); len(found) > 0 {
 		return found[0]
 	}
 	l := &listener{Listener: template, host: host}
@@ -158,7 +159,7 @@ func (g *gateway) limitTLS(s *migrate.Subject, field string, t serverTLS) {
 	if t.MaxVersion == "TLSV1_2" && out.MinVersion == nil {
 		out.MaxVersion = new(configv1.TLS12)
 	}
-	shared := where(t.CipherSuites, func(suite configv1.CipherSuite) bool {
+	shared := slice.Where(t.CipherSuites, func(suite configv1.CipherSuite) bool {
 		return slices.Contains(configv1.CipherSuites(), suite) && (out.CipherSuites == nil || slices.Contains(out.CipherSuites, suite))
 	})
 	if len(shared) > 0 {
@@ -174,7 +175,7 @@ func (g *gateway) verifyClients(s *migrate.Subject, field string, l *listener, t
 		s.Differs(field, "all hosts on port %d require a client certificate", l.Port)
 		validation := &gatewayv1.FrontendTLSValidation{CACertificateRefs: []gatewayv1.ObjectReference{{Kind: gatewayv1.Kind(object.Secret), Name: gatewayv1.ObjectName(t.CredentialName)}}}
 		g.Spec.TLS = cmp.Or(g.Spec.TLS, &gatewayv1.GatewayTLSConfig{Frontend: &gatewayv1.FrontendTLSConfig{}})
-		g.Spec.TLS.Frontend.PerPort = appendNew(g.Spec.TLS.Frontend.PerPort, gatewayv1.TLSPortConfig{Port: l.Port, TLS: gatewayv1.TLSConfig{Validation: validation}})
+		g.Spec.TLS.Frontend.PerPort = slice.AppendNew(g.Spec.TLS.Frontend.PerPort, gatewayv1.TLSPortConfig{Port: l.Port, TLS: gatewayv1.TLSConfig{Validation: validation}})
 		return
 	}
 	entry := configv1.HostClientCertificates{Hostname: l.host, CACertificateRefs: []configv1.CACertificateRef{{Kind: string(object.Secret), Name: t.CredentialName}}}
@@ -182,7 +183,7 @@ func (g *gateway) verifyClients(s *migrate.Subject, field string, l *listener, t
 		entry.Mode = new(configv1.ClientCertificateOptional)
 	}
 	out := g.clientTLS()
-	out.ClientCertificates = appendNew(out.ClientCertificates, entry)
+	out.ClientCertificates = slice.AppendNew(out.ClientCertificates, entry)
 }
 
 // serversOf returns the servers whose routes a listener serves. Without TLS, Istio merges the servers of a port.
@@ -200,7 +201,7 @@ func (g *gateway) serversOf(l *listener) (list []server) {
 
 func (g *gateway) allowedRoutes(l *listener) *gatewayv1.AllowedRoutes {
 	namespaces := []string{g.Namespace}
-	for _, s := range where(g.serversOf(l), func(s server) bool { return s.namespace != "~" && !l.redirect }) {
+	for _, s := range slice.Where(g.serversOf(l), func(s server) bool { return s.namespace != "~" && !l.redirect }) {
 		namespaces = append(namespaces, s.namespace)
 	}
 	switch {

@@ -9,6 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
@@ -19,7 +20,7 @@ import (
 
 // podsOf returns the input's pods that have an identity.
 func (c *converter) podsOf(id identity) []*corev1.Pod {
-	return where(c.pods[id.Namespace], func(p *corev1.Pod) bool { return mesh.ServiceAccount(p) == id.Name })
+	return slice.Where(c.pods[id.Namespace], func(p *corev1.Pod) bool { return mesh.ServiceAccount(p) == id.Name })
 }
 
 // usesSidecar reports whether a Sidecar may apply to a pod with an identity.

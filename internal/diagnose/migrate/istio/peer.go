@@ -9,6 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
@@ -85,7 +86,7 @@ func (c *converter) strictBy(namespace string) *peerPolicy {
 // defaultPeer returns the policy that sets the mode of a namespace, or nil. At each level, Istio uses the oldest policy.
 func (c *converter) defaultPeer(namespace string) *peerPolicy {
 	for _, level := range []string{namespace, c.Istio.RootNamespace} {
-		found := where(c.peers, func(p *peerPolicy) bool { return p.namespace == level && len(p.labels) == 0 })
+		found := slice.Where(c.peers, func(p *peerPolicy) bool { return p.namespace == level && len(p.labels) == 0 })
 		if len(found) > 0 && !found[0].MTLS.inherits() {
 			return found[0]
 		}
@@ -94,7 +95,7 @@ func (c *converter) defaultPeer(namespace string) *peerPolicy {
 }
 
 func (c *converter) workloadPeers(s scope) []*peerPolicy {
-	return where(c.peers, func(p *peerPolicy) bool { return p.namespace == s.namespace && len(p.labels) > 0 && p.overlaps(s) })
+	return slice.Where(c.peers, func(p *peerPolicy) bool { return p.namespace == s.namespace && len(p.labels) > 0 && p.overlaps(s) })
 }
 
 // isStrict reports whether all pods of a scope refuse plaintext on a port, some, or none. Port 0 stands for unlisted ports.
@@ -125,7 +126,7 @@ func (c *converter) convertPeerPolicies() {
 			p.Differs("", copiedFromRoot)
 		}
 	}
-	for _, p := range where(c.peers, func(p *peerPolicy) bool { return len(p.labels) > 0 }) {
+	for _, p := range slice.Where(c.peers, func(p *peerPolicy) bool { return len(p.labels) > 0 }) {
 		c.convertWorkloadPeer(p)
 	}
 }
@@ -167,7 +168,7 @@ func (c *converter) plaintextPorts(s scope, ports []int32) (open, lost []int32) 
 		parsed := slices.ContainsFunc(all, func(b *binding) bool {
 			return !b.ambient && b.ports[port]&declaredTCP == 0 && slices.ContainsFunc(b.clauses, func(cl clause) bool { return cl.readsRequests() && b.hasPort(cl, port) })
 		})
-		switch accepted := min(c.isStrict(s, port).not(), c.admits(where(all, (*binding).atPod), s, anonymous, port)); {
+		switch accepted := min(c.isStrict(s, port).not(), c.admits(slice.Where(all, (*binding).atPod), s, anonymous, port)); {
 		case accepted == yes && !parsed:
 			open = append(open, port)
 		case accepted != no:
@@ -180,7 +181,7 @@ func (c *converter) plaintextPorts(s scope, ports []int32) (open, lost []int32) 
 func (c *converter) openPorts(subject *migrate.Subject, s scope, ports []int32) {
 	var cidrs []configv1.CIDR
 	if slices.ContainsFunc(c.bindings[s.namespace], func(b *binding) bool { return !labels.Conflicts(b.labels, s.labels) }) { // An entry without CIDRs would also allow all callers in the mesh.
-		cidrs = allAddresses()
+		cidrs = migrate.AllAddresses()
 	}
 	for some := range slices.Chunk(ports, maxPorts) {
 		o := &configv1.AccessPolicy{Spec: configv1.AccessPolicySpec{PodSelector: s.selector()}}
@@ -192,15 +193,13 @@ func (c *converter) openPorts(subject *migrate.Subject, s scope, ports []int32) 
 	}
 }
 
-func allAddresses() []configv1.CIDR { return []configv1.CIDR{"0.0.0.0/0", "::/0"} }
-
 // keepPlaintext opens the ports on which an ALLOW policy needs no identity, because every AccessPolicy makes pods strict.
 func (c *converter) keepPlaintext(b *binding) {
 	if c.isStrict(b.scope, 0) == yes {
 		return
 	}
 	if b.allows() && b.atPod() {
-		clauses := where(b.clauses, func(cl clause) bool { return c.hasCaller(b.policy, cl, anonymous) != no })
+		clauses := slice.Where(b.clauses, func(cl clause) bool { return c.hasCaller(b.policy, cl, anonymous) != no })
 		if len(clauses) == 0 {
 			return
 		}

@@ -9,6 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -54,7 +55,7 @@ type binding struct {
 func (b *binding) atPod() bool { return b.service == nil }
 
 func (c *converter) overlapping(s scope) []*binding {
-	return where(c.bindings[s.namespace], func(b *binding) bool { return b.overlaps(s) })
+	return slice.Where(c.bindings[s.namespace], func(b *binding) bool { return b.overlaps(s) })
 }
 
 type selector struct {
@@ -147,7 +148,7 @@ func (c *converter) attach(p *policy, to attachment) {
 
 // selectedGateways returns the gateways that an object in a namespace selects.
 func (c *converter) selectedGateways(namespace string, selector labels.Set) []*gateway {
-	return where(c.gateways, func(g *gateway) bool {
+	return slice.Where(c.gateways, func(g *gateway) bool {
 		return (namespace == g.Namespace || namespace == c.Istio.RootNamespace) && selects(selector, g.pod.Labels)
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/key"
 )
@@ -54,7 +55,7 @@ func targetPorts(p *corev1.ServicePort, pods []*corev1.Pod) (ports []int32) {
 	for _, pod := range pods {
 		ports = append(ports, analyze.TargetPort(pod, p))
 	}
-	return where(distinct(ports), func(port int32) bool { return port > 0 })
+	return slice.Where(distinct(ports), func(port int32) bool { return port > 0 })
 }
 
 // portSet maps the ports of pods to their protocols.
@@ -76,7 +77,7 @@ func (c *converter) declaredPorts(s scope) portSet {
 	ports := portSet{}
 	for _, service := range c.services[s.namespace] {
 		behind := c.scope(s.namespace, service.Spec.Selector)
-		shared := where(behind.pods, func(p *corev1.Pod) bool { return selects(s.labels, p.Labels) })
+		shared := slice.Where(behind.pods, func(p *corev1.Pod) bool { return selects(s.labels, p.Labels) })
 		if len(behind.labels) > 0 && (len(shared) > 0 || s.covers(behind) || behind.covers(s)) {
 			ports.add(service, shared)
 		}
@@ -108,7 +109,7 @@ func (cl clause) hasPort(port int32) bool {
 
 // listedPorts returns the ports to which a clause is limited, or nil.
 func (cl clause) listedPorts() []int32 {
-	return portsIn(where(cl.only(portAttribute).conditions, func(cond condition) bool { return !cond.negated }))
+	return portsIn(slice.Where(cl.only(portAttribute).conditions, func(cond condition) bool { return !cond.negated }))
 }
 
 func portsIn(conditions []condition) (ports []int32) {
@@ -153,7 +154,7 @@ func (c *converter) portsOf(b *binding, cl clause) (ports []int32, all bool) {
 	case !b.needsPorts(cl) && (b.action != allow || !slices.ContainsFunc(c.overlapping(b.scope), (*binding).closesOtherPorts)):
 		return nil, true
 	}
-	return where(ports, func(port int32) bool { return b.hasPort(cl, port) }), false
+	return slice.Where(ports, func(port int32) bool { return b.hasPort(cl, port) }), false
 }
 
 // reachablePorts returns every port that a converted rule may allow, for a scope that closes its other ports.
@@ -176,7 +177,7 @@ func (c *converter) reachablePorts(s scope) (ports []int32) {
 // closeOtherPorts isolates the pods that no ALLOW policy isolates, and allows their declared ports.
 func (c *converter) closeOtherPorts(b *binding) {
 	var isolated []scope
-	for _, other := range where(c.bindings[b.namespace], (*binding).allows) {
+	for _, other := range slice.Where(c.bindings[b.namespace], (*binding).allows) {
 		if other.covers(b.scope) {
 			return
 		}

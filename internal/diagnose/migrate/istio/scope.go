@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
@@ -41,7 +42,7 @@ func (c *converter) readPods() {
 }
 
 func (c *converter) scope(namespace string, selector labels.Set) scope {
-	return scope{namespace, selector, where(c.pods[namespace], func(p *corev1.Pod) bool { return selects(selector, p.Labels) })}
+	return scope{namespace, selector, slice.Where(c.pods[namespace], func(p *corev1.Pod) bool { return selects(selector, p.Labels) })}
 }
 
 // covers reports whether s has all pods of another scope. For unrelated labels, the input's pods decide.
@@ -90,9 +91,9 @@ func (s scope) without(others []scope) configv1.PodSelector {
 	excluded := map[string][]configv1.LabelValue{}
 	for _, o := range others {
 		count := func(name string) int {
-			return len(where(s.pods, func(p *corev1.Pod) bool { return p.Labels[name] == o.labels[name] }))
+			return len(slice.Where(s.pods, func(p *corev1.Pod) bool { return p.Labels[name] == o.labels[name] }))
 		}
-		names := where(key.Sorted(o.labels, strings.Compare), func(name string) bool { return !selects(labels.Set{name: o.labels[name]}, s.labels) })
+		names := slice.Where(key.Sorted(o.labels, strings.Compare), func(name string) bool { return !selects(labels.Set{name: o.labels[name]}, s.labels) })
 		rarest := slices.MinFunc(names, func(a, b string) int { return count(a) - count(b) })
 		excluded[rarest] = append(excluded[rarest], configv1.LabelValue(o.labels[rarest]))
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -57,7 +58,7 @@ func (c *converter) readSettings() {
 	if err != nil {
 		c.Note(migrate.Error, "the settings in %s are malformed: %v", c.Istio.Source, err)
 	}
-	unread := where(key.Sorted(fields, strings.Compare), func(name string) bool {
+	unread := slice.Where(key.Sorted(fields, strings.Compare), func(name string) bool {
 		_, declared := reflect.TypeFor[settings]().FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, name) })
 		return !declared && name != "rootNamespace" && name != "outboundTrafficPolicy"
 	})

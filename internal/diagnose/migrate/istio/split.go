@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/hostname"
 )
@@ -56,9 +57,9 @@ func (s *splitter) split(r region) []piece {
 func (s *splitter) nextTest(r region) (test, inside migrate.Match, found bool) {
 	for _, p := range s.gateway.policies {
 		matches := s.matcherFor(p, r)
-		for _, cl := range where(p.clauses, func(cl clause) bool { return cl.holds(matches) == maybe }) {
-			for _, cond := range where(cl.conditions, func(cond condition) bool { return cond.holds(matches) == maybe }) {
-				for _, value := range where(cond.values, func(value string) bool { return matches(cond, value) == maybe }) {
+		for _, cl := range slice.Where(p.clauses, func(cl clause) bool { return cl.holds(matches) == maybe }) {
+			for _, cond := range slice.Where(cl.conditions, func(cond condition) bool { return cond.holds(matches) == maybe }) {
+				for _, value := range slice.Where(cond.values, func(value string) bool { return matches(cond, value) == maybe }) {
 					test, found = s.testFor(p, cond, value)
 					if found {
 						inside, found = s.intersect(r.Match, test)
@@ -112,7 +113,7 @@ func (g *gateway) policyHosts() (hosts []string) {
 			}
 		}
 	}
-	return where(hosts, hostname.Valid)
+	return slice.Where(hosts, hostname.Valid)
 }
 
 var forwardingHeader = regexp.MustCompile(`^(x-forwarded-.*|forwarded|x-real-ip)$`)

@@ -6,6 +6,7 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
@@ -33,7 +34,7 @@ func (c *converter) convertStreams(g *gateway, l *listener, all []*virtualServic
 			rules = v.TLS
 		}
 		for _, r := range rules {
-			hosts := where(r.hosts(v, at, l), func(host string) bool { return !slices.Contains(taken, host) })
+			hosts := slice.Where(r.hosts(v, at, l), func(host string) bool { return !slices.Contains(taken, host) })
 			taken = append(taken, hosts...)
 			switch {
 			case len(hosts) == 0, v.broken:

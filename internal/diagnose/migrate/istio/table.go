@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
@@ -75,7 +76,7 @@ func (c *converter) tablesOf(g *gateway, l *listener, all []*virtualService) map
 	merged := c.mergeHosts(g, l, all)
 	hosts := key.Sorted(merged, strings.Compare)
 	var siblings []string
-	for _, other := range where(g.listeners, func(other *listener) bool { return other.Port == l.Port }) {
+	for _, other := range slice.Where(g.listeners, func(other *listener) bool { return other.Port == l.Port }) {
 		siblings = append(siblings, other.host)
 	}
 	tables := map[string][]entry{}
@@ -195,7 +196,7 @@ func (c *converter) convertForMesh(v *virtualService, claimed map[key.Name]bool,
 		}
 		claimed[name] = name.Namespace == v.Key.Namespace
 		c.Note(migrate.Warning, "routes in the mesh match paths without normalizing them, and retry no error responses by default")
-		for _, p := range where(service.Spec.Ports, func(p corev1.ServicePort) bool { return mesh.IsTCP(&p) && protocolOf(&p) != declaredTCP }) {
+		for _, p := range slice.Where(service.Spec.Ports, func(p corev1.ServicePort) bool { return mesh.IsTCP(&p) && protocolOf(&p) != declaredTCP }) {
 			if protocolOf(&p) == undeclared {
 				v.Differs("spec.hosts", "port %d of %s declares no protocol, and is parsed as HTTP", p.Port, name)
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -73,7 +74,7 @@ func bothTokens(a, b *configv1.JWTMatch) *configv1.JWTMatch {
 	}
 	m := &configv1.JWTMatch{Issuers: slices.Concat(a.Issuers, b.Issuers), RequiredClaims: slices.Concat(a.RequiredClaims, b.RequiredClaims)}
 	if a.Issuers != nil && b.Issuers != nil {
-		m.Issuers = where(a.Issuers, func(issuer configv1.JWTValue) bool { return slices.Contains(b.Issuers, issuer) })
+		m.Issuers = slice.Where(a.Issuers, func(issuer configv1.JWTValue) bool { return slices.Contains(b.Issuers, issuer) })
 		if m.Issuers == nil {
 			return nil
 		}
@@ -133,7 +134,7 @@ func (c *converter) tokenTestsAt(b *binding, cl clause) []tokenTest {
 	}
 	var sources []*policy
 	partial := false
-	for _, other := range where(c.overlapping(b.scope), func(o *binding) bool { return o.tokens != nil && o.service == b.service }) {
+	for _, other := range slice.Where(c.overlapping(b.scope), func(o *binding) bool { return o.tokens != nil && o.service == b.service }) {
 		if other.covers(b.scope) {
 			sources = append(sources, other.policy)
 		} else {

@@ -10,6 +10,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
@@ -38,7 +39,7 @@ func (c *converter) isWaypoint(id identity) bool {
 // attachByRef finds the gateways and Services behind a reference. Without any, the pods to protect are unknown.
 func (c *converter) attachByRef(p *policy, ref targetRef) {
 	name := key.Name{Namespace: p.Key.Namespace, Name: ref.Name}
-	gateways := where(c.gateways, func(g *gateway) bool {
+	gateways := slice.Where(c.gateways, func(g *gateway) bool {
 		return g.native != nil && (ref.Kind == object.Gateway && nameOf(g.native) == name || ref.Kind == object.GatewayClass && string(g.native.Spec.GatewayClassName) == ref.Name)
 	})
 	for _, g := range gateways {
@@ -52,7 +53,7 @@ func (c *converter) attachByRef(p *policy, ref targetRef) {
 	c.egressGuards = append(c.egressGuards, egressGuard{p.Key, func(e serviceEntry) bool {
 		return targets(e.Key.Kind, &metav1.ObjectMeta{Namespace: e.Key.Namespace, Name: e.Key.Name, Labels: e.Meta.Labels})
 	}})
-	services := where(migrate.All[*corev1.Service](c.Conversion), func(s *corev1.Service) bool { return targets(object.Service, s) })
+	services := slice.Where(migrate.All[*corev1.Service](c.Conversion), func(s *corev1.Service) bool { return targets(object.Service, s) })
 	known := len(gateways)+len(services) > 0
 	if o := c.Objects[name.Object(ref.Kind)]; o != nil && cmp.Or(o.GetLabels()["istio.io/waypoint-for"], "service") != "service" {
 		known = false
@@ -86,7 +87,7 @@ func (c *converter) defersTo(b *binding, port int32) []*binding {
 	if !b.atPod() || !b.allows() || slices.ContainsFunc(b.clauses, func(cl clause) bool { return cl.listedPorts() == nil }) {
 		return nil
 	}
-	return where(c.bindings[b.namespace], func(o *binding) bool { return !o.atPod() && o.allows() && o.ports[port] != 0 && o.covers(b.scope) })
+	return slice.Where(c.bindings[b.namespace], func(o *binding) bool { return !o.atPod() && o.allows() && o.ports[port] != 0 && o.covers(b.scope) })
 }
 
 // withoutDeferred removes the ports on which a rule of the pods would lift the conditions of their Service's rules.
@@ -113,15 +114,15 @@ func (c *converter) withoutDeferred(b *binding, ports []int32) (kept []int32) {
 // a Service must pass the waypoint's policies, and then the pod's policies as a call from the waypoint.
 func (c *converter) separateLayers(b *binding) {
 	all := c.overlapping(b.scope)
-	layer := where(all, func(o *binding) bool { return o.service == b.service })
+	layer := slice.Where(all, func(o *binding) bool { return o.service == b.service })
 	if layer[0] != b {
 		return
 	}
-	own := where(layer, (*binding).allows)
-	others := where(all, func(o *binding) bool { return o.service != b.service && o.allows() })
+	own := slice.Where(layer, (*binding).allows)
+	others := slice.Where(all, func(o *binding) bool { return o.service != b.service && o.allows() })
 	waypoint, hasWaypoint := c.waypointOf(b.service)
 	// The other policies of the pods keep their effect, because they see the same caller and request as in Istio.
-	atPod := where(all, func(o *binding) bool { return o.atPod() && o.tokens == nil && (hasWaypoint || o.allows()) })
+	atPod := slice.Where(all, func(o *binding) bool { return o.atPod() && o.tokens == nil && (hasWaypoint || o.allows()) })
 	spec := configv1.AccessPolicySpec{PodSelector: b.selector()}
 	for _, port := range b.ports.numbers() {
 		gains := func(id identity) bool {
@@ -155,9 +156,9 @@ func (c *converter) noteBothPaths(b *binding) {
 		}
 		ports.add(service, behind.pods)
 		all := c.overlapping(behind)
-		layer := where(all, func(o *binding) bool { return o.service == service })
+		layer := slice.Where(all, func(o *binding) bool { return o.service == service })
 		deniesWaypoint := func(port int32) bool {
-			return c.admits([]*binding{b}, behind, waypoint, port) != yes && c.admits(where(all, (*binding).atPod), behind, waypoint, port) != yes
+			return c.admits([]*binding{b}, behind, waypoint, port) != yes && c.admits(slice.Where(all, (*binding).atPod), behind, waypoint, port) != yes
 		}
 		if len(layer) == 0 && slices.ContainsFunc(b.clauses, func(cl clause) bool { return cl.has(callerAttributes...) }) {
 			b.Differs("spec.rules", "the callers of Service %s arrive with their own identities instead of the waypoint's; check that the rules allow them", service.Name)
@@ -173,7 +174,7 @@ func (c *converter) noteBothPaths(b *binding) {
 
 // noteWaypoints reports a rule of a pod that treats a waypoint unlike other callers.
 func (c *converter) noteWaypoints(b *binding, cl clause) {
-	for _, id := range where(c.identities, c.isWaypoint) {
+	for _, id := range slice.Where(c.identities, c.isWaypoint) {
 		if b.atPod() && c.hasCaller(b.policy, cl, id) != c.hasCaller(b.policy, cl, identity{Namespace: id.Namespace}) {
 			b.Differs(cl.field, "names the waypoint %s, but its callers now arrive with their own identities; check that the rules allow them", id)
 		}

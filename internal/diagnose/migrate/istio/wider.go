@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/diagnose/slice"
 )
 
 // widens reports calls that Istio denies, and that the result cannot deny without denying ordinary calls too.
@@ -19,7 +20,7 @@ func isPrefixPattern(value string) bool { return strings.HasSuffix(value, "*") }
 
 // noteClaims reports the conditions for which Aether reads a token differently.
 func (p *policy) noteClaims(cl clause) {
-	for _, cond := range where(cl.only(tokenAttributes...).conditions, p.favors) {
+	for _, cond := range slice.Where(cl.only(tokenAttributes...).conditions, p.favors) {
 		if cond.attribute == subjectAttribute && slices.ContainsFunc(cond.values, isPrefixPattern) {
 			widens(p.Subject, cl.field, "a valid token without the claim sub counts as a request principal")
 		}
@@ -39,7 +40,7 @@ func (p *policy) noteClaims(cl clause) {
 func (p *policy) notePodHeader(cl clause, cond condition) {
 	p.Differs(cl.field, "the elements of a header are compared one by one, a denied value matches in any letter case, and an empty header counts as absent")
 	switch {
-	case p.favors(cond) && len(where(cond.values, isPrefixPattern)) < len(cond.values):
+	case p.favors(cond) && len(slice.Where(cond.values, isPrefixPattern)) < len(cond.values):
 		widens(p.Subject, cl.field, "a repeated header %s matches if each of its values does", cond.name)
 	case !p.favors(cond) && slices.Contains(cond.values, "*"):
 		widens(p.Subject, cl.field, "an empty header %s does not match *", cond.name)
@@ -78,10 +79,10 @@ func (b *binding) dependsOnOthers() bool {
 // noteLaterPods reports a result that relies on the input's pods to relate two selectors.
 func (c *converter) noteLaterPods(subject *migrate.Subject, s scope) {
 	var others []string
-	for _, b := range where(c.bindings[s.namespace], func(b *binding) bool { return s.isRelatedByPods(b.scope) }) {
+	for _, b := range slice.Where(c.bindings[s.namespace], func(b *binding) bool { return s.isRelatedByPods(b.scope) }) {
 		others = append(others, b.Key.String())
 	}
-	for _, p := range where(c.peers, func(p *peerPolicy) bool { return p.namespace == s.namespace && s.isRelatedByPods(p.scope) }) {
+	for _, p := range slice.Where(c.peers, func(p *peerPolicy) bool { return p.namespace == s.namespace && s.isRelatedByPods(p.scope) }) {
 		others = append(others, p.Key.String())
 	}
 	if len(others) > 0 {
