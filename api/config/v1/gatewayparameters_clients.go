@@ -262,7 +262,7 @@ type ClientTLS struct {
 	MaxVersion *TLSVersion `json:"maxVersion,omitempty"`
 
 	// Groups for the key exchange, in order of preference. They do not apply to HTTP/3. If empty or unset, X25519 and
-	// P-256 apply, and with client certificates also P-384 and P-521.
+	// P-256 apply, with X25519MLKEM768 or, where client certificates are verified, with P-384 and P-521.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=8
