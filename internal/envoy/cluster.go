@@ -194,6 +194,7 @@ func (c Cluster) protocolOptions() (*anypb.Any, error) {
 	if err != nil {
 		return nil, err
 	}
+	retry.RetriableRequestHeaders = route.UnlessNoRetries()
 	explicit := &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig{}
 	switch c.Protocol {
 	case TCP: // has no HTTP settings

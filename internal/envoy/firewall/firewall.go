@@ -84,7 +84,7 @@ func (s Settings) Chain() (stage.Chain, error) {
 	if s.Enforce {
 		timeout = enforceTimeout
 	}
-	return stage.New(stage.Firewall, &processv3.ExternalProcessor{
+	chain, err := stage.New(stage.Firewall, &processv3.ExternalProcessor{
 		GrpcService: &corev3.GrpcService{
 			TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.AuthCluster}},
 			InitialMetadata: []*corev3.HeaderValue{{Key: SettingsKey, Value: string(encoded)}, {Key: ProtocolKey, Value: "%PROTOCOL%"}},
@@ -100,4 +100,6 @@ func (s Settings) Chain() (stage.Chain, error) {
 			ReceivingNamespaces: &processv3.MetadataOptions_MetadataNamespaces{Untyped: []string{Metadata}},
 		},
 	})
+	chain.Replays = true
+	return chain, err
 }

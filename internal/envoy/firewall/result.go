@@ -5,6 +5,7 @@ const (
 	Metadata  = "aether.firewall"
 	ResultKey = "result"
 	RulesKey  = "rules" // The value lists the IDs of the rules that matched, separated by commas.
+	EndedKey  = "ended" // The key exists if the request had ended before the verdict.
 )
 
 // Result is the firewall's verdict on a request, as logs and metrics show it.

@@ -79,6 +79,9 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 				m.RequestBodyBufferLimit = wrapperspb.UInt64(c.BodyBuffer)
 			}
 		}
+		if stage.Replays(r.Chains) {
+			retryOnlyEnded(m)
+		}
 		for filter, config := range selection {
 			wire.ConfigureFilter(m, filter, config)
 		}

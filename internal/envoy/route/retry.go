@@ -182,6 +182,7 @@ func (r *Retry) backoffPolicy(p *wire.Packer) *routev3.RetryPolicy {
 	m, err := DefaultRetryPolicy()
 	p.Check(err)
 	m.PerTryTimeout = wire.Timeout(r.PerTry)
+	m.RetriableRequestHeaders = UnlessNoRetries()
 	m.RetryBackOff = &routev3.RetryPolicy_RetryBackOff{BaseInterval: durationpb.New(r.longestWait()), MaxInterval: durationpb.New(r.longestWait())}
 	// The value is compared because backends outside the mesh may send this header with its usual meaning.
 	m.RetryOn += ",retriable-headers"

@@ -31,6 +31,10 @@ func mayPause(filter wire.Message) bool {
 //
 // The chains of the other stages must be in the order of their stages. Those of [Content] must not pause a request.
 func Arrange(chains []Chain) ([]Chain, bool) {
+	chains, err := guardBuffer(chains)
+	if err != nil {
+		return nil, false
+	}
 	for i := 1; i < len(chains); i++ {
 		if chains[i-1].Stage >= chains[i].Stage {
 			// A stateful chain that is joined no longer shares its state with rules that have other policies.

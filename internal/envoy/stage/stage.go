@@ -85,6 +85,9 @@ type Chain struct {
 	BodyBuffer uint64
 	// Advisory means that the filters never reject a request.
 	Advisory bool
+	// Replays marks the firewall. When it releases an unfinished body, Envoy passes the bytes that later filters have
+	// buffered to those filters again.
+	Replays bool
 
 	filters   []packedFilter
 	condition []byte         // an encoded [wire.Predicate], or nil

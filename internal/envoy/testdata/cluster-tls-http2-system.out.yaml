@@ -80,6 +80,12 @@ typed_extension_protocol_options:
     retry_policy:
       host_selection_retry_max_attempts: "50"
       num_retries: 5
+      retriable_request_headers:
+      - invert_match: true
+        name: x-envoy-max-retries
+        string_match:
+          exact: "0"
+        treat_missing_header_as_empty: true
       retry_back_off:
         base_interval: 0.001s
         max_interval: 0.001s

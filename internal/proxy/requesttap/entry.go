@@ -83,7 +83,8 @@ func (e *entry) request() *inspect.Request {
 	} else if r.Failed || r.Status != http.StatusSwitchingProtocols {
 		r.Reason = reason(e.fields[hcm.TagFlags], e.fields[hcm.TagDetails])
 	}
-	r.Firewall, r.FirewallRules = redact.Text(e.fields[hcm.TapFirewall], maxReason), redact.Text(e.fields[hcm.TapFirewallRules], maxReason)
+	r.Firewall = redact.Text(e.fields[hcm.TapFirewall], maxReason)
+	r.FirewallRules = redact.Text(e.fields[hcm.TapFirewallRules], maxReason)
 	endpoint, result := livestats.Outcome(e.fields)
 	r.Pod, r.TargetPort, r.Meshed, r.GRPCStatus = endpoint.Pod, endpoint.Port, endpoint.Meshed, result.GRPCStatus
 	if e.complete && (r.Failed || r.Status >= http.StatusBadRequest) {

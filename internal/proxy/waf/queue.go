@@ -75,7 +75,8 @@ func (t *ticket) charge(bytes int) error {
 	if s.used+bytes > memoryBudget-q.used-bytes {
 		return errOverloaded
 	}
-	q.shares[t.namespace], t.share = s, s
+	q.shares[t.namespace] = s
+	t.share = s
 	q.used += bytes
 	s.used += bytes
 	t.used += bytes

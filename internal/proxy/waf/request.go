@@ -27,8 +27,12 @@ type request struct {
 	body                     []byte
 
 	incomplete bool // More data may follow the body.
+	ended      bool // Envoy has sent the end of the request.
 	tooLarge   bool // The body is known to be above the limit.
 	endless    bool // The body has trailers and no length. Envoy withholds trailers until the verdict, so its end is unknown.
+
+	emptyChunks int  // These chunks preceded the first byte of the body.
+	mayClose    bool // See [request.handBack].
 }
 
 // newRequest restores the headers that the client sent.
@@ -51,6 +55,8 @@ func newRequest(s firewall.Settings, protocol string, in *processv3.HttpHeaders)
 	if protocol == "HTTP/1.1" && r.incomplete && !r.isUpgrade() && r.header.Get("Content-Length") == "" {
 		r.header.Set("Transfer-Encoding", "chunked")
 	}
+	r.ended = in.GetEndOfStream()
+	r.mayClose = !r.incomplete || r.isUpgrade()
 	return r
 }
 
@@ -71,13 +77,14 @@ func (r *request) readBody(stream processv3.ExternalProcessor_ProcessServer, t *
 	defer cancel()
 	length, _ := strconv.Atoi(r.header.Get("Content-Length")) // Envoy has validated it, if it is present.
 	r.tooLarge = length > r.BodyLimit
-	r.endless = length == 0 && r.header.Get("Trailer") != ""
+	hasTrailers := r.header.Get("Trailer") != ""
+	r.endless = hasTrailers && length == 0
 	for r.incomplete && !r.endless {
-		message, err := receive(ctx, stream)
+		message, err := r.nextChunk(ctx, stream)
 		if err != nil {
 			return err
 		}
-		chunk := message.GetRequestBody().GetBody()
+		chunk := message.GetBody()
 		fits := min(len(chunk), r.BodyLimit-len(r.body))
 		err = t.charge(fits)
 		if err != nil {
@@ -88,7 +95,36 @@ func (r *request) readBody(stream processv3.ExternalProcessor_ProcessServer, t *
 			r.tooLarge = true
 			break
 		}
-		r.incomplete = !message.GetRequestBody().GetEndOfStream() && (length == 0 || len(r.body) < length)
+		r.ended = message.GetEndOfStream()
+		r.incomplete = !r.ended && (!hasTrailers || len(r.body) < length)
+	}
+	return nil
+}
+
+func (r *request) nextChunk(ctx context.Context, stream processv3.ExternalProcessor_ProcessServer) (*processv3.HttpBody, error) {
+	message, err := receive(ctx, stream)
+	chunk := message.GetRequestBody()
+	empty := err == nil && len(chunk.GetBody()) == 0
+	if empty && !r.mayClose {
+		r.emptyChunks++
+	}
+	r.mayClose = r.mayClose || !empty || chunk.GetEndOfStream()
+	return chunk, err
+}
+
+// handBack prepares the end of an allowed request's stream. Envoy then forwards the chunks that have no answer, but
+// only if they hold data. It would lose the end of an empty body, which HTTP/3 sends with every GET.
+func (r *request) handBack(stream processv3.ExternalProcessor_ProcessServer) error {
+	ctx, cancel := context.WithTimeout(stream.Context(), time.Second)
+	defer cancel()
+	for !r.mayClose {
+		_, _ = r.nextChunk(ctx, stream) // An error sets mayClose.
+	}
+	for range r.emptyChunks {
+		err := stream.Send(&processv3.ProcessingResponse{Response: &processv3.ProcessingResponse_RequestBody{RequestBody: &processv3.BodyResponse{}}})
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -88,7 +88,8 @@ func (rs ruleSet) evaluate(r *request) (v verdict, err error) {
 	v = verdict{result: firewall.Allowed, rules: matchedRules(tx)}
 	switch {
 	case interruption != nil && r.Enforce:
-		v.result, v.status = firewall.Denied, cmp.Or(interruption.Status, http.StatusForbidden)
+		v.result = firewall.Denied
+		v.status = cmp.Or(interruption.Status, http.StatusForbidden)
 	case interruption != nil:
 		v.result = firewall.Audited
 	case r.incomplete || tx.Variables().ArgumentsLimitReached().Get() == "1":

@@ -111,7 +111,11 @@ func (s *Server) Process(stream processv3.ExternalProcessor_ProcessServer) error
 	for _, rule := range v.rules {
 		s.matches.WithLabelValues(rule).Inc()
 	}
-	return stream.Send(v.encode())
+	err = stream.Send(v.encode(r))
+	if err != nil || v.status != 0 {
+		return err
+	}
+	return r.handBack(stream)
 }
 
 // inspect reads the body and runs the rules, within the share of the request's namespace.

@@ -1,6 +1,7 @@
 package waf
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -31,7 +32,7 @@ type envoyStream struct {
 func (s *envoyStream) Context() context.Context { return s.context() }
 
 func (s *envoyStream) Send(m *processv3.ProcessingResponse) error {
-	s.answer = m
+	s.answer = cmp.Or(s.answer, m)
 	return nil
 }
 
@@ -71,7 +72,8 @@ func post(t *testing.T, s *Server, settings, contentType, body string) string {
 func newServer(t *testing.T) *Server {
 	t.Helper()
 	s := must.Get(New(Config{}))(t)
-	s.rules, s.queue = testRules, newQueue(1)
+	s.rules = testRules
+	s.queue = newQueue(1)
 	return s
 }
 

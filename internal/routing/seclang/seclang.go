@@ -90,14 +90,17 @@ func (c *Config) apply(directive, argument string) error {
 func (c *Config) include(file string) error {
 	switch file {
 	case "/etc/nginx/modsecurity/modsecurity.conf", "@coraza.conf-recommended", "@coraza.conf", "@recommended.conf", "@recommended-conf":
-		c.Mode, c.BodyLimitKiB = configv1.FirewallAudit, nil
+		c.Mode = configv1.FirewallAudit
+		c.BodyLimitKiB = nil
 	case "@demo-conf":
-		c.Mode, c.BodyLimitKiB = configv1.FirewallEnforce, nil
+		c.Mode = configv1.FirewallEnforce
+		c.BodyLimitKiB = nil
 	case "@crs-setup.conf.example", "@crs-setup.conf", "@crs-setup-conf", "@crs-setup-demo-conf":
 	case "/etc/nginx/owasp-modsecurity-crs/nginx-modsecurity.conf":
 		c.CoreRules = true
 	case "@owasp_crs/*.conf", "@owasp_crs/REQUEST-*.conf": // Coraza removes only the rules that it has already read.
-		c.CoreRules, c.ExcludedRules = true, nil
+		c.CoreRules = true
+		c.ExcludedRules = nil
 	default:
 		return fmt.Errorf("the content of %.100q is unknown", file)
 	}

@@ -20,6 +20,12 @@ route:
       string_match:
         safe_regex:
           regex: true|dropped
+    retriable_request_headers:
+    - invert_match: true
+      name: x-envoy-max-retries
+      string_match:
+        exact: "0"
+      treat_missing_header_as_empty: true
     retry_back_off:
       base_interval: 0.100s
       max_interval: 0.100s

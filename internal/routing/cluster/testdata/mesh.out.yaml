@@ -99,6 +99,12 @@ typedExtensionProtocolOptions:
       retriableHeaders:
       - name: proxy-connection
         presentMatch: true
+      retriableRequestHeaders:
+      - invertMatch: true
+        name: x-envoy-max-retries
+        stringMatch:
+          exact: "0"
+        treatMissingHeaderAsEmpty: true
       retryBackOff:
         baseInterval: 0.001s
         maxInterval: 0.001s
@@ -228,6 +234,12 @@ typedExtensionProtocolOptions:
       retriableHeaders:
       - name: proxy-connection
         presentMatch: true
+      retriableRequestHeaders:
+      - invertMatch: true
+        name: x-envoy-max-retries
+        stringMatch:
+          exact: "0"
+        treatMissingHeaderAsEmpty: true
       retryBackOff:
         baseInterval: 0.001s
         maxInterval: 0.001s

@@ -75,7 +75,8 @@ func (r *configReader) firewall() {
 	}
 	reportAt := enableFirewall
 	if snippet := r.text(firewallSnippet); snippet != "" {
-		annotations[firewallSnippet], reportAt = snippet, firewallSnippet
+		annotations[firewallSnippet] = snippet
+		reportAt = firewallSnippet
 	}
 	r.addDefaults(reportAt, annotations)
 }
