@@ -11,10 +11,10 @@ import (
 type extensionSpec struct {
 	attachment `json:",inline"`
 
-	ExtProc       []extProc `json:"extProc"`
-	Wasm          raw       `json:"wasm" unsupported:"Aether runs no Wasm modules, and has no web application firewall"`
-	DynamicModule raw       `json:"dynamicModule" unsupported:"Aether loads no dynamic modules, and has no web application firewall"`
-	Lua           raw       `json:"lua" unsupported:"Aether runs no Lua scripts"`
+	ExtProc       []extProc       `json:"extProc"`
+	Wasm          []wasmModule    `json:"wasm"`
+	DynamicModule []dynamicModule `json:"dynamicModule"`
+	Lua           raw             `json:"lua" unsupported:"Aether runs no Lua scripts"`
 }
 
 // placeExtension converts an EnvoyExtensionPolicy for one site. An extension that it cannot convert makes the site deny
@@ -30,6 +30,7 @@ func (c *converter) placeExtension(e effective, at site) {
 	b := &authBuilder{effective: e, c: c, at: at, kind: object.InspectionPolicy}
 	out := configv1.InspectionPolicySpec{TargetRefs: []targetRef{at.ref()}}
 	out.Processor = b.convertProcessors(in.ExtProc)
+	out.Firewall = b.convertCoraza(in.Wasm, in.DynamicModule)
 	if e.merges && at.section != "" {
 		b.fail("spec.mergeType", "a rule would inherit from its route instead of its Gateway; list its extensions without mergeType")
 	}

@@ -34,6 +34,7 @@ type proxySpec struct {
 	Concurrency   raw `json:"concurrency" differs:"the chart sets the number of workers of all proxies"`
 	RoutingType   raw `json:"routingType" differs:"Aether always connects to endpoints, not to cluster IPs"`
 	MergeBackends raw `json:"mergeBackends" ignored:"routes always share the clusters of a Service"`
+	Modules       raw `json:"dynamicModules" ignored:"Aether loads no modules; see the findings of the policies that use them"`
 	LuaValidation raw `json:"luaValidation" ignored:"Aether runs no Lua scripts"`
 	Bootstrap     raw `json:"bootstrap" unsupported:"Aether does not patch Envoy's configuration"`
 	FilterOrder   raw `json:"filterOrder" unsupported:"the order of Aether's checks is fixed"`

@@ -233,7 +233,7 @@ spec:
         value: /
     name: path-0-0
 
-# error: Ingress/shop/firewall: metadata.annotations[nginx.ingress.kubernetes.io/enable-modsecurity]: Aether has no web application firewall, so all paths answer 503
+# error: Ingress/shop/firewall: metadata.annotations[nginx.ingress.kubernetes.io/modsecurity-snippet]: line 1: "SecRule": the firewall has no custom rules; it accepts only the Core Rule Set, SecRuleEngine, SecRuleRemoveById and a paranoia level, so all paths answer 503
 ---
 apiVersion: config.aether.io/v1
 kind: TrafficPolicy
