@@ -77,6 +77,7 @@ nav:
           - guides/passwords.md
           - guides/forward-auth.md
           - guides/external-processing.md
+          - guides/firewall.md
           - guides/rate-limit.md
           - guides/shared-rate-limit.md
           - guides/ingress-nginx.md
@@ -143,6 +144,7 @@ nav:
       - Policies and settings:
           - reference/authpolicy.md
           - reference/inspectionpolicy.md
+          - reference/firewall.md
           - reference/oidc.md
           - reference/trafficpolicy.md
           - reference/shared-rate-limits.md
