@@ -488,7 +488,7 @@ spec:
                       curves:
                         description: |-
                           Groups for the key exchange, in order of preference. They do not apply to HTTP/3. If empty or unset, X25519 and
-                          P-256 apply, and with client certificates also P-384 and P-521.
+                          P-256 apply, with X25519MLKEM768 or, where client certificates are verified, with P-384 and P-521.
                         items:
                           description: Curve is a group for the key exchange of TLS.
                           enum:
