@@ -129,6 +129,8 @@ func isConditional(result *trace.Result, req request, got response) bool {
 		})
 	}
 	switch {
+	case got.status == 403 && strings.Contains(strings.Join(result.Notes, " "), "may reject the request; its decision is unknown"):
+		return true
 	case strings.Contains(strings.Join(result.Notes, " "), "assumes a valid one with an empty subject"):
 		return got.status == http.StatusBadRequest || req.tls != nil && result.Outcomes[0].Status == http.StatusForbidden
 	case got.backend == "pages":
