@@ -71,6 +71,7 @@ func (s Settings) Chains() ([]stage.Chain, error) {
 	save, saveErr := stage.New(stage.Save, script("save", saveScript))
 	process, processErr := stage.NewWithUpgrade(stage.Process, s.process(), upgrade.process())
 	restore, restoreErr := stage.NewWithUpgrade(stage.Restore, s.restore(), upgrade.restore())
+	process.Replays = s.Request == StreamedBody
 	protected := protectedHeaders(s.Identity)
 	process.Footprint += int64(regexFootprint * len(protected))
 	if s.Request == BufferedBody || s.Response == BufferedBody {

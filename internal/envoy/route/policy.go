@@ -79,9 +79,7 @@ func (r Route) applyPolicies(list []*routev3.Route, vhost Host) error {
 				m.RequestBodyBufferLimit = wrapperspb.UInt64(c.BodyBuffer)
 			}
 		}
-		if stage.Replays(r.Chains) {
-			retryOnlyEnded(m)
-		}
+		preventReplay(m, r.Chains)
 		for filter, config := range selection {
 			wire.ConfigureFilter(m, filter, config)
 		}

@@ -85,8 +85,8 @@ type Chain struct {
 	BodyBuffer uint64
 	// Advisory means that the filters never reject a request.
 	Advisory bool
-	// Replays marks the firewall. When it releases an unfinished body, Envoy passes the bytes that later filters have
-	// buffered to those filters again.
+	// Replays marks a filter that streams requests to a service. When it releases an unfinished body, Envoy passes the
+	// bytes that later filters have buffered to those filters again.
 	Replays bool
 
 	filters   []packedFilter

@@ -101,6 +101,7 @@ func (e exchange) send(t *testing.T, line string, fields headers, body string) (
 }
 
 func testProcessor(t *testing.T, r *rig) {
+	const shortAudit = "\n  firewall: {mode: Audit, bodyLimitKiB: 1}"
 	mirrored := func(name, fields string) string {
 		return strings.Replace(route(name, "/"), "name: shop", "name: mirror", 1) + "\n---\n" + inspected(name, fields)
 	}
@@ -109,6 +110,10 @@ func testProcessor(t *testing.T, r *rig) {
 		mirrored("headers", "response: Headers"),
 		mirrored("buffered", "request: BufferedBody, response: BufferedBody"),
 		mirrored("streamed", "request: StreamedBody, response: StreamedBody"),
+		mirrored("lenient", "request: StreamedBody, failOpen: true, timeoutMilliseconds: 300"),
+		mirrored("audited-stream", "request: StreamedBody")+shortAudit,
+		mirrored("audited-buffer", "request: BufferedBody")+shortAudit,
+		mirrored("audited-headers", "")+shortAudit,
 		mirrored("both", "request: BufferedBody")+"\n  firewall: {mode: Enforce}",
 		mirrored("impatient", "timeoutMilliseconds: 50"),
 		mirrored("optional", "timeoutMilliseconds: 50, failOpen: true"))
@@ -118,6 +123,7 @@ func testProcessor(t *testing.T, r *rig) {
 		"it gets only the headers of upgrades":       testProcessedUpgrades,
 		"it cannot break the framing of responses":   testProcessedFraming,
 		"it follows the firewall":                    testProcessorWithFirewall,
+		"it keeps streamed bodies intact":            testStreamedBodiesStayIntact,
 		"it fails closed":                            testProcessorFailures,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, r) })
@@ -167,6 +173,48 @@ func testProcessedBodies(t *testing.T, r *rig) {
 	if got.status != 413 {
 		t.Errorf("a body above the buffer got %d, want 413", got.status)
 	}
+}
+
+// Envoy can repeat bytes that the router holds for a retry, when the filter stops processing an unfinished body.
+func testStreamedBodiesStayIntact(t *testing.T, r *rig) {
+	for _, tt := range []struct {
+		host   string
+		fields headers
+	}{
+		{"lenient.test", nil},
+		{"lenient.test", answer("requestHeaders", "malformed")},
+		{"lenient.test", answer("requestBody", "malformed")},
+		{"audited-stream.test", nil},
+		{"audited-buffer.test", nil},
+		{"audited-headers.test", nil},
+	} {
+		for _, trailer := range []http.Header{nil, {"X-Sum": {"1"}}} {
+			for _, size := range []int{10, 100 << 10} {
+				sent := strings.Repeat("a", size) + strings.Repeat("b", size)
+				got := r.upload(t, tt.host, tt.fields, sent, trailer)
+				if got != sent+" is no secret" {
+					t.Errorf("%d bytes with %v and the trailers %v: got %d bytes: %.30q", len(sent), tt, trailer, len(got), got)
+				}
+			}
+		}
+	}
+}
+
+// upload sends a body without a length over HTTP/2, and returns that of the response.
+func (r *rig) upload(t *testing.T, host string, fields headers, body string, trailer http.Header) string {
+	t.Helper()
+	req := must.Get(http.NewRequestWithContext(t.Context(), http.MethodPut, fmt.Sprintf("http://127.0.0.1:%d", r.port), strings.NewReader(body)))(t)
+	req.Host = host
+	req.ContentLength = -1
+	req.Trailer = trailer
+	for name, value := range fields {
+		req.Header.Set(name, value)
+	}
+	transport := &http.Transport{Protocols: &http.Protocols{}, DisableKeepAlives: true}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	resp := must.Get(transport.RoundTrip(req))(t)
+	defer resp.Body.Close()
+	return string(must.Get(io.ReadAll(resp.Body))(t))
 }
 
 func testProcessedUpgrades(t *testing.T, r *rig) {
