@@ -25,7 +25,7 @@ import (
 // The API server rejects a CRD whose CEL rules are invalid or exceed the cost budget.
 func TestCRDsAreValid(t *testing.T) {
 	names, err := fs.Glob(crds.FS, crds.Dir+"/*.yaml")
-	if err != nil || len(names) != 7 {
+	if err != nil || len(names) != 8 {
 		t.Fatalf("CRD files: %q, %v", names, err)
 	}
 	for _, name := range names {

@@ -208,7 +208,7 @@ func TestChecksThatTheInputLeavesOpenAreUnknown(t *testing.T) {
 func aPolicyThatAwaitsItsNamespace(t *testing.T) []analyze.Finding {
 	t.Helper()
 	policy := replacing("istio:AuthorizationPolicy/default/p", document(aetherAPI, "AccessPolicy", "a", "podSelector: {}"))
-	namespace := document("v1", "Namespace", "default", "")
+	const namespace = "---\n{apiVersion: v1, kind: Namespace, metadata: {name: default}}\n"
 	unprotected := run(t, config(code.Anywhere), policy+namespace)
 	waiting := run(t, config(code.Anywhere), policy+withMetadata(namespace, "labels: {istio-injection: enabled}"))
 	if !slices.Contains(codes(unprotected), code.AccessNoEffect) || slices.Contains(codes(waiting), code.AccessNoEffect) {
