@@ -76,7 +76,7 @@ func (l RateLimit) descriptor(packer *wire.Packer, onlyUTF8 bool) *routev3.RateL
 		limit.DescriptorKey, actions = "header "+name, append(actions, expressionAction(packer, "header", value))
 	}
 	if l.isShared() {
-		limit.DescriptorKey = SharedLimitPrefix + l.SharedBy + " " + limit.DescriptorKey
+		limit.DescriptorKey = SharedLimitPrefix + l.SharedBy + " " + limit.GetDescriptorKey()
 	}
 	return &routev3.RateLimit{Actions: actions}
 }

@@ -1,7 +1,6 @@
 package direct
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"sync"
@@ -25,7 +24,7 @@ const (
 // skips Envoy and that it has ended, in either order. It is safe for concurrent use.
 type meter struct {
 	reader *sockdiag.ClosedReader
-	stop   context.CancelFunc
+	stop   chan struct{}
 	done   chan struct{}
 	totals traffic
 
@@ -39,7 +38,7 @@ func (t *Tracker) setMeter(on bool) {
 	switch m := t.meter.Load(); {
 	case m != nil && !on:
 		t.meter.Store(nil)
-		m.stop()
+		close(m.stop)
 		m.reader.Close()
 		<-m.done
 	case m == nil && on:
@@ -48,25 +47,25 @@ func (t *Tracker) setMeter(on bool) {
 			t.warnOfBytes(err)
 			return
 		}
-		ctx, stop := context.WithCancel(context.Background())
-		m = &meter{reader: reader, stop: stop, done: make(chan struct{}), open: lru.New(maxMetered), closed: lru.New(maxMetered)}
+		m = &meter{reader: reader, stop: make(chan struct{}), done: make(chan struct{}), open: lru.New(maxMetered), closed: lru.New(maxMetered)}
 		t.meter.Store(m)
-		go t.readClosed(ctx, m)
+		go t.readClosed(m)
 	}
 }
 
 // readClosed returns when the meter is stopped or its reader fails.
-func (t *Tracker) readClosed(ctx context.Context, m *meter) {
+func (t *Tracker) readClosed(m *meter) {
 	defer close(m.done)
 	limit := rate.NewLimiter(maxClosedPerSecond, maxClosedPerSecond)
 	reserved := mesh.ReservedPorts()
 	for {
-		err := limit.Wait(ctx)
-		if err != nil {
+		select {
+		case <-m.stop:
 			return
+		case <-time.After(limit.Reserve().Delay()):
 		}
 		list, err := m.reader.Read()
-		if err != nil && ctx.Err() == nil {
+		if err != nil && t.meter.Load() == m {
 			t.warnOfBytes(err)
 		}
 		if err != nil && !errors.Is(err, syscall.ENOBUFS) {
