@@ -96,6 +96,13 @@ func TestMigrateConsidersEarlierResults(t *testing.T) {
 ---
 {apiVersion: config.aether.io/v1, kind: AccessPolicy, spec: {podSelector: {}},
   metadata: {name: p, namespace: shop, annotations: {config.aether.io/migrated-from: "istio:AuthorizationPolicy/shop/p"}}}
+---
+{apiVersion: security.istio.io/v1, kind: PeerAuthentication, metadata: {name: p, namespace: pay}, spec: {mtls: {mode: STRICT}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: pay, labels: {aether.io/managed: "true"}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: pay, labels: {aether.io/managed: "true", aether.io/mtls: strict},
+  annotations: {config.aether.io/migrated-in-place: "true"}}}
 `
 	)
 	next := moved + fmt.Sprintf(original, "blog")

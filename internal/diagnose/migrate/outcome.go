@@ -12,6 +12,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
@@ -42,7 +43,8 @@ func (c *Conversion) analyze(converters Converters, outputs []*output) ([]analyz
 			all[k] = *d
 		}
 	}
-	for _, d := range c.earlier {
+	edited := slice.Where(c.documents, func(d analyze.Document) bool { return foreign.IsEdited(d.Object) })
+	for _, d := range slices.Concat(c.earlier, edited) {
 		if !c.Config.inNamespace(d.Key) { // This run does not replace it.
 			all[d.Key] = d
 		}
