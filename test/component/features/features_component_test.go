@@ -190,7 +190,7 @@ func (x *fixture) send(t *testing.T, m *mode, r *example.Request) []record {
 		diffs = append(diffs, probe.Counts("requests at", r.Expect.Copies, copies)...)
 	}
 	if r.Expect.AccessLog != nil {
-		diffs = append(diffs, m.accessLogDifferences(t, r, log)...)
+		m.awaitAccessLog(t, r, log)
 	}
 	if len(diffs) > 0 {
 		x.fail(t, r, diffs, probe.Response{}, nil)
@@ -289,30 +289,36 @@ func normalize(r record) record {
 	return r
 }
 
-// accessLogDifferences returns the differences between the request's access log entry and the expected fields.
-func (m *mode) accessLogDifferences(t *testing.T, r *example.Request, from int64) []string {
+// awaitAccessLog waits for an entry with the expected fields. Envoy writes in batches, so the entries of earlier
+// requests can follow the offset too.
+func (m *mode) awaitAccessLog(t *testing.T, r *example.Request, from int64) {
 	t.Helper()
 	_, _, authority, _ := r.Target()
-	var line map[string]any
-	wait.For(t, m.scopes+": the access log has a line for "+authority, func() error {
+	wait.For(t, fmt.Sprintf("%s: the access log has a line for %s with %v", m.scopes, authority, r.Expect.AccessLog), func() error {
 		text, err := os.ReadFile(m.in.State.Log("access"))
 		if err != nil || int64(len(text)) < from {
 			return fmt.Errorf("read %d bytes, error %w", len(text), err)
 		}
 		for l := range bytes.SplitSeq(text[from:], []byte("\n")) {
-			if json.Unmarshal(l, &line) == nil && line["host"] == authority {
+			got := logFields(l)
+			if got["host"] == authority && len(probe.Fields("access log", r.Expect.AccessLog, got)) == 0 {
 				return nil
 			}
 		}
 		return fmt.Errorf("got %s", text[from:])
 	})
+}
+
+func logFields(text []byte) map[string]string {
+	var line map[string]any
+	_ = json.Unmarshal(text, &line) // An incomplete line has no fields.
 	got := map[string]string{}
 	for key, value := range line {
 		if value != nil {
 			got[key] = fmt.Sprint(value)
 		}
 	}
-	return probe.Fields("access log", r.Expect.AccessLog, got)
+	return got
 }
 
 func (m *mode) accessLogSize() int64 {
