@@ -129,7 +129,8 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 	r.change = func(bootstrap []byte) []byte { return regexBound.ReplaceAll(bootstrap, []byte("${1}300")) } // makes Envoy reject rejectedRoute
 	r.kubectl(objects+"---"+slice(r.backend.Listener.Addr().String())+"---"+route("shop", host), "create", "-f", "-")
 	ports := map[string]int{"aether-controller": r.port(), "aether-shared-proxy": r.port()}
-	r.startController("--metrics-bind-address="+r.at(ports["aether-controller"]), "--webhook-bind-address="+r.at(r.port()), "--webhook-certificate-dir="+r.dir)
+	r.startController("--metrics-bind-address="+r.at(ports["aether-controller"]), "--webhook-bind-address="+r.at(r.port()), "--webhook-certificate-dir="+r.dir,
+		"--rate-limit-store="+r.at(r.port())) // Without a store, the controller has no metric for it.
 	r.startProxy("proxy-1", "--metrics-bind-address="+r.at(ports["aether-shared-proxy"]), "--envoy-memory-limit=1073741824")
 	ports["aether-registrar"], ports["aether-agent"] = r.startMeshPrograms()
 
