@@ -97,6 +97,13 @@ type ClientPolicy struct {
 	// +optional
 	MergeSlashes *bool `json:"mergeSlashes,omitempty"`
 
+	// Request headers whose lines are joined by commas, before routes are matched. A route's header match then sees the
+	// whole value instead of any one line, and so do backends. Default none.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=32
+	JoinHeaders []ClientHeaderName `json:"joinHeaders,omitempty"`
+
 	// Whether a malformed HTTP/2 request ends only its own stream, or its connection with all other requests.
 	// Default TerminateStream if trustedHops or trustedProxies trusts a proxy, and otherwise TerminateConnection.
 	// +optional
@@ -324,6 +331,7 @@ func effectiveClients(c, g *ClientPolicy) *ClientPolicy {
 
 		HeadersWithUnderscores:   pick(UnderscoresDrop, g.HeadersWithUnderscores, c.HeadersWithUnderscores),
 		MergeSlashes:             pick(false, g.MergeSlashes, c.MergeSlashes),
+		JoinHeaders:              listOf(g.JoinHeaders, c.JoinHeaders),
 		OnInvalidMessage:         pick(onInvalid, g.OnInvalidMessage, c.OnInvalidMessage),
 		MaxHeadersKiB:            pick(60, g.MaxHeadersKiB, c.MaxHeadersKiB),
 		Upgrades:                 listOf(g.Upgrades, c.Upgrades),

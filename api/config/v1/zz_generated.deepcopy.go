@@ -666,6 +666,11 @@ func (in *ClientPolicy) DeepCopyInto(out *ClientPolicy) {
 		*out = new(bool)
 		**out = **in
 	}
+	if in.JoinHeaders != nil {
+		in, out := &in.JoinHeaders, &out.JoinHeaders
+		*out = make([]ClientHeaderName, len(*in))
+		copy(*out, *in)
+	}
 	if in.OnInvalidMessage != nil {
 		in, out := &in.OnInvalidMessage, &out.OnInvalidMessage
 		*out = new(InvalidMessageAction)

@@ -264,6 +264,23 @@ spec:
                     maximum: 604800
                     minimum: 0
                     type: integer
+                  joinHeaders:
+                    description: |-
+                      Request headers whose lines are joined by commas, before routes are matched. A route's header match then sees the
+                      whole value instead of any one line, and so do backends. Default none.
+                    items:
+                      description: ClientHeaderName is the name of a request header
+                        that describes the client, in any case.
+                      maxLength: 64
+                      pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: the proxy manages this header itself; choose another
+                          name or remove the setting
+                        rule: '!self.matches(''^(?i)(host|(proxy-)?connection|content-length|expect|keep-alive|te|trailer|transfer-encoding|upgrade|forwarded|trace(parent|state)|x-request-id|x-forwarded-(for|host|port|proto|client-cert)|x-(envoy|aether)-.*)$'')'
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                   maxHeadersKiB:
                     description: |-
                       Maximum total size of the headers of a request or a response, in KiB. Above 300, the limit of 500

@@ -57,6 +57,8 @@ func Receive(c hcm.Config, in Request) Received {
 			out.Removed[h.Name] = why
 		case slices.ContainsFunc(c.CertificateHeaders, func(o hcm.CertificateHeader) bool { return o.Name == strings.ReplaceAll(h.Name, "_", "-") }):
 			out.Removed[h.Name] = fromCertificate
+		case slices.Contains(c.JoinedHeaders, h.Name):
+			out.join(h)
 		default:
 			out.add(h)
 		}
@@ -112,12 +114,20 @@ func clientAddress(c hcm.Config, forwardedFor string, peer netip.Addr) string {
 func (r *Request) add(h Header) {
 	switch h.Name {
 	case "accept-encoding", "authorization", "cache-control", "content-type", "origin", "referer", "user-agent", "via", "x-forwarded-for":
-		if i := slices.IndexFunc(r.Headers, func(o Header) bool { return o.Name == h.Name }); i >= 0 {
-			r.Headers[i].Value += "," + h.Value
-			return
-		}
+		r.join(h)
+	default:
+		r.Headers = append(r.Headers, h)
 	}
-	r.Headers = append(r.Headers, h)
+}
+
+// join appends a value to the header's only line.
+func (r *Request) join(h Header) {
+	i := slices.IndexFunc(r.Headers, func(o Header) bool { return o.Name == h.Name })
+	if i < 0 {
+		r.Headers = append(r.Headers, h)
+		return
+	}
+	r.Headers[i].Value += "," + h.Value
 }
 
 func (r Request) scheme() string {

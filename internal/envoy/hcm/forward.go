@@ -31,6 +31,7 @@ func (c Config) earlyMutation() (*corev3.TypedExtensionConfig, error) {
 	list := append([]*mutationv3.HeaderMutation{removePrefix(envoyHeaders)}, c.removeAliases()...)
 	list = append(list, c.saveOriginals()...)
 	list = append(list, c.removeUntrusted()...)
+	list = append(list, c.joinHeaders()...)
 	list = append(list, c.selectScope()...)
 	list = append(list, set(PolicyHeader, strconv.Itoa(stage.Revision), add))
 	list = append(list, c.setForwardedURL()...)
@@ -61,6 +62,14 @@ func (s Settings) saveOriginals() (list []*mutationv3.HeaderMutation) {
 	}
 	for _, name := range []string{"forwarded-for", "forwarded-host", "request-id"} {
 		list = append(list, set("x-original-"+name, "%REQ(x-"+name+")%", overwrite))
+	}
+	return list
+}
+
+// joinHeaders replaces the lines of a header with one, because Envoy's routes match each line separately.
+func (s Settings) joinHeaders() (list []*mutationv3.HeaderMutation) {
+	for _, name := range s.JoinedHeaders {
+		list = append(list, set(name, celFormat(requestHeader(name)), corev3.HeaderValueOption_OVERWRITE_IF_EXISTS))
 	}
 	return list
 }

@@ -23,7 +23,8 @@ type Settings struct {
 	StreamIdleTimeout time.Duration    // for streams without activity, including tunnels; may be wire.Never
 	Windows           wire.Windows
 	MergeSlashes      bool
-	ResetInvalid      bool // a malformed HTTP/2 request ends only its own stream
+	JoinedHeaders     []string // in lower case
+	ResetInvalid      bool     // a malformed HTTP/2 request ends only its own stream
 
 	Proxies            TrustedProxies
 	DestinationPort    bool // a PROXY header supplies the port and the scheme
@@ -41,7 +42,8 @@ func (s Settings) Validate() error {
 			return err
 		}
 	}
-	return cmp.Or(s.checkUpgrades(), s.Proxies.check(), checkHeaderNames("accessLogs", slices.Concat(s.Logged.Request, s.Logged.Response)...))
+	return cmp.Or(s.checkUpgrades(), s.Proxies.check(), checkHeaderNames("clients.joinHeaders", s.JoinedHeaders...),
+		checkHeaderNames("accessLogs", slices.Concat(s.Logged.Request, s.Logged.Response)...))
 }
 
 // Underscores selects what happens to request headers with an underscore in the name. Many backends

@@ -88,6 +88,7 @@ func readHTTP(p *configv1.ClientPolicy) hcm.Settings {
 		IdleTimeout:       timeout(*p.IdleTimeoutSeconds),
 		StreamIdleTimeout: timeout(*p.StreamIdleTimeoutSeconds),
 		MergeSlashes:      *p.MergeSlashes,
+		JoinedHeaders:     lowerCase(p.JoinHeaders),
 		ResetInvalid:      *p.OnInvalidMessage == configv1.TerminateStream,
 		Windows:           readWindows(p.HTTP2),
 	}
