@@ -72,6 +72,10 @@ type AccessJWTProvider struct {
 	// Service that serves discoveryURL. If absent, the agent connects to the URL's host.
 	// +optional
 	BackendRef AccessBackend `json:"backendRef,omitzero"`
+
+	// Also accepts the issuer's tokens in the query parameter access_token (RFC 6750, 2.3). URLs often end up in logs.
+	// +optional
+	AllowInQuery bool `json:"allowInQuery,omitempty"`
 }
 
 // AccessJWTKeys is the source of a JSON Web Key Set (RFC 7517).
@@ -136,6 +140,11 @@ type JWTMatch struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	RequiredClaims []JWTRequiredClaim `json:"requiredClaims,omitempty"`
+
+	// Also matches a request without any token, but none with an invalid token. In notJWT of a Deny rule, this denies
+	// invalid tokens without requiring a token.
+	// +optional
+	Optional bool `json:"optional,omitempty"`
 }
 
 // AccessExternalAuth is an authorization service. The node's agent calls it with the pod's address and identity.

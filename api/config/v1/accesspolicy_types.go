@@ -232,7 +232,8 @@ type HTTPAccess struct {
 	Headers []HeaderAccess `json:"headers,omitempty"`
 }
 
-// HeaderAccess is a condition on one request header. An empty header counts as absent.
+// HeaderAccess is a condition on one request header. By default, the elements of a list are compared one by one, and an
+// empty header counts as absent.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:validation:XValidation:rule="has(self.values) || has(self.notValues)",message="list values or notValues; '*' stands for any value"
@@ -258,6 +259,11 @@ type HeaderAccess struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	NotValues []AccessHeaderValue `json:"notValues,omitempty"`
+
+	// Compares the whole value, including its letter case and the port in Host. The lines of a repeated header are
+	// joined by commas, and an empty header is present. A caller can then evade a denied value by changing it slightly.
+	// +optional
+	WholeValue bool `json:"wholeValue,omitempty"`
 }
 
 // AccessHeaderValue is a pattern for the value of a header. It has printable ASCII characters other than commas.

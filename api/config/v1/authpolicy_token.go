@@ -154,7 +154,24 @@ type JWTRequiredClaim struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=64
 	Values []JWTValue `json:"values"`
+
+	// Text compares a string or the strings of a list, and Words also splits a string at its spaces. With either, a "*"
+	// at the start or the end of a value matches any text, and "*" alone any text that is not empty. If absent, values
+	// are literal, "true" and "false" also match booleans, and only the claims scope and scp are split.
+	// +optional
+	Match JWTClaimMatch `json:"match,omitempty"`
 }
+
+// JWTClaimMatch selects how a claim is compared with patterns.
+//
+// +kubebuilder:validation:Enum=Text;Words
+type JWTClaimMatch string
+
+// Values of JWTClaimMatch.
+const (
+	JWTClaimText  JWTClaimMatch = "Text"
+	JWTClaimWords JWTClaimMatch = "Words"
+)
 
 // JWTClaimHeader copies a claim to a request header.
 type JWTClaimHeader struct {

@@ -1067,8 +1067,10 @@ type HeaderMatch struct {
 	// In lower case.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Patterns as in an AccessPolicy.
-	Values        []string `protobuf:"bytes,2,rep,name=values,proto3" json:"values,omitempty"`
-	NotValues     []string `protobuf:"bytes,3,rep,name=not_values,json=notValues,proto3" json:"not_values,omitempty"`
+	Values    []string `protobuf:"bytes,2,rep,name=values,proto3" json:"values,omitempty"`
+	NotValues []string `protobuf:"bytes,3,rep,name=not_values,json=notValues,proto3" json:"not_values,omitempty"`
+	// The patterns apply to the joined lines of the header, instead of each element.
+	Whole         bool `protobuf:"varint,4,opt,name=whole,proto3" json:"whole,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1122,6 +1124,13 @@ func (x *HeaderMatch) GetNotValues() []string {
 		return x.NotValues
 	}
 	return nil
+}
+
+func (x *HeaderMatch) GetWhole() bool {
+	if x != nil {
+		return x.Whole
+	}
+	return false
 }
 
 // Egress is the sum of the EgressPolicies that select a pod. Other outside destinations are denied.
@@ -2050,12 +2059,13 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\vnot_methods\x18\x03 \x03(\tR\n" +
 	"notMethods\x12\x1b\n" +
 	"\tnot_paths\x18\x04 \x03(\tR\bnotPaths\x127\n" +
-	"\aheaders\x18\x05 \x03(\v2\x1d.coxswain.mesh.v1.HeaderMatchR\aheaders\"X\n" +
+	"\aheaders\x18\x05 \x03(\v2\x1d.coxswain.mesh.v1.HeaderMatchR\aheaders\"n\n" +
 	"\vHeaderMatch\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\tR\x06values\x12\x1d\n" +
 	"\n" +
-	"not_values\x18\x03 \x03(\tR\tnotValues\"\xc2\x01\n" +
+	"not_values\x18\x03 \x03(\tR\tnotValues\x12\x14\n" +
+	"\x05whole\x18\x04 \x01(\bR\x05whole\"\xc2\x01\n" +
 	"\x06Egress\x12/\n" +
 	"\x05allow\x18\x01 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x05allow\x12C\n" +
 	"\x10allow_by_address\x18\x02 \x03(\v2\x19.coxswain.mesh.v1.OutsideR\x0eallowByAddress\x12\x19\n" +

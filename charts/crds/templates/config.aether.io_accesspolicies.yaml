@@ -300,6 +300,11 @@ spec:
                       description: AccessJWTProvider is an issuer of tokens. The node's
                         agent fetches its keys with the pod's address and identity.
                       properties:
+                        allowInQuery:
+                          description: Also accepts the issuer's tokens in the query
+                            parameter access_token (RFC 6750, 2.3). URLs often end
+                            up in logs.
+                          type: boolean
                         audiences:
                           description: Values of which the aud claim must contain
                             one. If absent, tokens for every audience are accepted.
@@ -588,8 +593,9 @@ spec:
                             description: Conditions on the metadata of the call. All
                               of them must hold.
                             items:
-                              description: HeaderAccess is a condition on one request
-                                header. An empty header counts as absent.
+                              description: |-
+                                HeaderAccess is a condition on one request header. By default, the elements of a list are compared one by one, and an
+                                empty header counts as absent.
                               properties:
                                 name:
                                   description: Name of the header, in any letter case.
@@ -634,6 +640,11 @@ spec:
                                   minItems: 1
                                   type: array
                                   x-kubernetes-list-type: set
+                                wholeValue:
+                                  description: |-
+                                    Compares the whole value, including its letter case and the port in Host. The lines of a repeated header are
+                                    joined by commas, and an empty header is present. A caller can then evade a denied value by changing it slightly.
+                                  type: boolean
                               required:
                               - name
                               type: object
@@ -680,8 +691,9 @@ spec:
                             description: Conditions on request headers. All of them
                               must hold.
                             items:
-                              description: HeaderAccess is a condition on one request
-                                header. An empty header counts as absent.
+                              description: |-
+                                HeaderAccess is a condition on one request header. By default, the elements of a list are compared one by one, and an
+                                empty header counts as absent.
                               properties:
                                 name:
                                   description: Name of the header, in any letter case.
@@ -726,6 +738,11 @@ spec:
                                   minItems: 1
                                   type: array
                                   x-kubernetes-list-type: set
+                                wholeValue:
+                                  description: |-
+                                    Compares the whole value, including its letter case and the port in Host. The lines of a repeated header are
+                                    joined by commas, and an empty header is present. A caller can then evade a denied value by changing it slightly.
+                                  type: boolean
                               required:
                               - name
                               type: object
@@ -808,6 +825,11 @@ spec:
                           minItems: 1
                           type: array
                           x-kubernetes-list-type: set
+                        optional:
+                          description: |-
+                            Also matches a request without any token, but none with an invalid token. In notJWT of a Deny rule, this denies
+                            invalid tokens without requiring a token.
+                          type: boolean
                         requiredClaims:
                           description: Claims that the token must all have.
                           items:
@@ -818,6 +840,15 @@ spec:
                                   such as /realm_access/roles.
                                 maxLength: 256
                                 pattern: ^([^/].*|(/([^/~]|~[01])+)+)$
+                                type: string
+                              match:
+                                description: |-
+                                  Text compares a string or the strings of a list, and Words also splits a string at its spaces. With either, a "*"
+                                  at the start or the end of a value matches any text, and "*" alone any text that is not empty. If absent, values
+                                  are literal, "true" and "false" also match booleans, and only the claims scope and scp are split.
+                                enum:
+                                - Text
+                                - Words
                                 type: string
                               values:
                                 description: The claim must equal one of these values
@@ -885,6 +916,11 @@ spec:
                           minItems: 1
                           type: array
                           x-kubernetes-list-type: set
+                        optional:
+                          description: |-
+                            Also matches a request without any token, but none with an invalid token. In notJWT of a Deny rule, this denies
+                            invalid tokens without requiring a token.
+                          type: boolean
                         requiredClaims:
                           description: Claims that the token must all have.
                           items:
@@ -895,6 +931,15 @@ spec:
                                   such as /realm_access/roles.
                                 maxLength: 256
                                 pattern: ^([^/].*|(/([^/~]|~[01])+)+)$
+                                type: string
+                              match:
+                                description: |-
+                                  Text compares a string or the strings of a list, and Words also splits a string at its spaces. With either, a "*"
+                                  at the start or the end of a value matches any text, and "*" alone any text that is not empty. If absent, values
+                                  are literal, "true" and "false" also match booleans, and only the claims scope and scp are split.
+                                enum:
+                                - Text
+                                - Words
                                 type: string
                               values:
                                 description: The claim must equal one of these values

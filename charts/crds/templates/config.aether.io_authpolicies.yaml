@@ -684,6 +684,15 @@ spec:
                           maxLength: 256
                           pattern: ^([^/].*|(/([^/~]|~[01])+)+)$
                           type: string
+                        match:
+                          description: |-
+                            Text compares a string or the strings of a list, and Words also splits a string at its spaces. With either, a "*"
+                            at the start or the end of a value matches any text, and "*" alone any text that is not empty. If absent, values
+                            are literal, "true" and "false" also match booleans, and only the claims scope and scp are split.
+                          enum:
+                          - Text
+                          - Words
+                          type: string
                         values:
                           description: The claim must equal one of these values or,
                             if it is a list, contain one.
@@ -1037,6 +1046,15 @@ spec:
                             /realm_access/roles.
                           maxLength: 256
                           pattern: ^([^/].*|(/([^/~]|~[01])+)+)$
+                          type: string
+                        match:
+                          description: |-
+                            Text compares a string or the strings of a list, and Words also splits a string at its spaces. With either, a "*"
+                            at the start or the end of a value matches any text, and "*" alone any text that is not empty. If absent, values
+                            are literal, "true" and "false" also match booleans, and only the claims scope and scp are split.
+                          enum:
+                          - Text
+                          - Words
                           type: string
                         values:
                           description: The claim must equal one of these values or,

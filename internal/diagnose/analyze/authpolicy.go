@@ -1,7 +1,9 @@
 package analyze
 
 import (
+	"cmp"
 	"encoding/json"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -25,4 +27,12 @@ func (a *analysis) lintPrunedChecks(k object.Key, o *configv1.AuthPolicy) {
 	if extended(applied.Spec.External) && !extended(o.Spec.External) {
 		a.report(k, code.AuthPolicyPruned, "spec", message, "external.contextExtensions")
 	}
+	if matchesClaims(&applied.Spec) && !matchesClaims(&o.Spec) {
+		a.report(k, code.AuthPolicyPruned, "spec", message, "the match of a required claim")
+	}
+}
+
+func matchesClaims(spec *configv1.AuthPolicySpec) bool {
+	claims := slices.Concat(cmp.Or(spec.JWT, &configv1.JWTAuth{}).RequiredClaims, cmp.Or(spec.OIDC, &configv1.OIDCAuth{}).RequiredClaims)
+	return slices.ContainsFunc(claims, func(c configv1.JWTRequiredClaim) bool { return c.Match != "" })
 }

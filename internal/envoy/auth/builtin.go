@@ -30,7 +30,9 @@ func (t Token) expressible() bool {
 		return p.Discovery != Discovery{} || p.Keys.Local == "" && p.Keys.Remote.Cluster == ""
 	}
 	joins := func(h ClaimHeader) bool { return h.Join }
-	return !t.AllowPreflights && !slices.ContainsFunc(t.Providers, unreachable) && !slices.ContainsFunc(t.Headers, joins)
+	hasPatterns := func(c RequiredClaim) bool { return c.Match != "" }
+	return !t.AllowPreflights && !slices.ContainsFunc(t.Providers, unreachable) && !slices.ContainsFunc(t.Headers, joins) &&
+		!slices.ContainsFunc(t.Required, hasPatterns)
 }
 
 // callsProvider reports whether keys or tokens are fetched. Envoy's own filters lose them with each change of a

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 )
@@ -53,12 +54,16 @@ type Token struct {
 	Claims
 }
 
+// TokenParameter is the query parameter for a token (RFC 6750, 2.3).
+const TokenParameter = "access_token"
+
 // Provider is an issuer of tokens.
 type Provider struct {
 	Issuer    string    `json:"issuer"`
 	Audiences []string  `json:"audiences,omitempty"` // empty accepts every audience
 	Keys      Keys      `json:"keys,omitzero"`       // zero if they are discovered
 	Discovery Discovery `json:"discovery,omitzero"`  // zero if nothing is discovered
+	InQuery   bool      `json:"inQuery,omitempty"`   // also read [TokenParameter]; only for pods, which cache no decisions
 }
 
 // Discovery locates the metadata of an issuer.
@@ -94,8 +99,29 @@ type Claims struct {
 
 // RequiredClaim requires that a claim equals one of the values, or is a list that contains one.
 type RequiredClaim struct {
-	Path   []string `json:"path"` // keys of nested objects
-	Values []string `json:"values"`
+	Path   []string   `json:"path"` // keys of nested objects
+	Values []string   `json:"values"`
+	Match  ClaimMatch `json:"match,omitempty"`
+}
+
+// ClaimMatch is the field match of the API. If it is set, values can start or end with "*", and match only strings.
+type ClaimMatch string
+
+// MatchWords makes a string count as the list of its words.
+const MatchWords ClaimMatch = "Words"
+
+// Accepts reports whether one text of the claim satisfies the condition.
+func (r RequiredClaim) Accepts(text string) bool {
+	return slices.ContainsFunc(r.Values, func(value string) bool {
+		switch {
+		case r.Match == "":
+		case strings.HasPrefix(value, "*"):
+			return text != "" && strings.HasSuffix(text, value[1:])
+		case strings.HasSuffix(value, "*"):
+			return strings.HasPrefix(text, value[:len(value)-1])
+		}
+		return text == value
+	})
 }
 
 // ClaimPath returns the keys that lead to a claim. A name that starts with a slash is a JSON Pointer.

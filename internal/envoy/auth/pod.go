@@ -49,8 +49,14 @@ type PodSettings struct {
 
 // TokenCondition is the Spec of a [mesh.TokenCheck].
 type TokenCondition struct {
-	With    *Claims `json:"with,omitempty"`    // the request has a valid token with the required claims
-	Without *Claims `json:"without,omitempty"` // it has no such token
+	With    *TokenMatch `json:"with,omitempty"`    // the request satisfies it
+	Without *TokenMatch `json:"without,omitempty"` // the request does not satisfy it
+}
+
+// TokenMatch describes the requests that have a valid token with the required claims.
+type TokenMatch struct {
+	Required []RequiredClaim `json:"requiredClaims,omitempty"`
+	Optional bool            `json:"optional,omitempty"` // a request without any token matches too
 }
 
 // Resource returns a secret that holds p. Its name has a hash of its content, so the agent always reads the same

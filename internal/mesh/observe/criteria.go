@@ -82,7 +82,7 @@ func coversRequest(wide, narrow mesh.RequestMatch) bool {
 }
 
 func sameHeader(a, b mesh.HeaderMatch) bool {
-	return a.Name == b.Name && slices.Equal(a.Values, b.Values) && slices.Equal(a.NotValues, b.NotValues)
+	return a.Name == b.Name && a.Whole == b.Whole && slices.Equal(a.Values, b.Values) && slices.Equal(a.NotValues, b.NotValues)
 }
 
 func coversPlaintext(wide, narrow mesh.PlaintextGrant) bool {

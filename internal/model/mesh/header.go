@@ -8,6 +8,7 @@ import (
 
 // Envoy joins the values of a repeated header with commas, and an application may read any of them. Patterns
 // therefore match for certain if they match every value, and possibly if they match one in any letter case.
+// [HeaderMatch.Whole] compares the joined values instead.
 
 // HostHeader is the name of the header that also stands for the authority of HTTP/2.
 const HostHeader = "host"
@@ -25,8 +26,8 @@ var (
 // Headers gives the values of a request header by its name in lower case.
 type Headers interface{ Values(name string) []string }
 
-// HeaderPattern is a header value of an AccessPolicy. A "*" at its start or its end matches any text. No pattern
-// matches an empty value.
+// HeaderPattern is a header value of an AccessPolicy. A "*" at its start or its end matches any text. Without
+// [HeaderMatch.Whole], no pattern matches an empty value.
 type HeaderPattern string
 
 // HeaderMatch requires a header to match one of Values, unless there are none, and none of NotValues.
@@ -34,14 +35,19 @@ type HeaderMatch struct {
 	Name      string          `json:"name"` // in lower case
 	Values    []HeaderPattern `json:"values,omitempty"`
 	NotValues []HeaderPattern `json:"notValues,omitempty"`
+	Whole     bool            `json:"whole,omitempty"`
 }
 
 // Matches reports whether the condition of an Allow or a Deny rule holds. Nil stands for no headers.
 func (h HeaderMatch) Matches(headers Headers, deny bool) bool {
-	value := ""
+	var lines []string
 	if headers != nil {
-		value = strings.Join(headers.Values(h.Name), ",")
+		lines = headers.Values(h.Name)
 	}
+	if h.Whole && len(lines) == 0 {
+		return len(h.Values) == 0
+	}
+	value := strings.Join(lines, ",")
 	return (len(h.Values) == 0 || h.has(value, h.Values, deny)) && (len(h.NotValues) == 0 || !h.has(value, h.NotValues, !deny))
 }
 
@@ -49,7 +55,7 @@ func (h HeaderMatch) has(value string, patterns []HeaderPattern, possibly bool) 
 	switch {
 	case h.Name == HostHeader && !wellFormedHost.MatchString(value):
 		return possibly
-	case !possibly && !utf8.ValidString(value): // Envoy's character classes match only UTF-8
+	case !possibly && !h.Whole && !utf8.ValidString(value): // Envoy's character classes match only UTF-8
 		return false
 	}
 	return whole(h.expression(patterns, possibly, `(?s:.)`)).MatchString(value)
@@ -71,6 +77,10 @@ func (h HeaderMatch) expression(patterns []HeaderPattern, possibly bool, anyByte
 		return `(?:` + strings.Join(list, "|") + `)`
 	}
 	switch {
+	case h.Whole:
+		return anyOf(func(p HeaderPattern) string {
+			return strings.ReplaceAll(regexp.QuoteMeta(string(p)), `\*`, anyByte+`*`)
+		})
 	case h.Name == HostHeader:
 		return `(?i)` + anyOf(func(p HeaderPattern) string { return p.host(possibly) })
 	case possibly:

@@ -42,7 +42,7 @@ func (r *Rules) undecided(c Call) (allow, deny []string) {
 			for _, headers := range rule.HeaderConditions(c, deny) {
 				text := r.describeCheck(rule)
 				if len(headers) > 0 {
-					text += fmt.Sprintf("%q", headers)
+					text += fmt.Sprintf("%#v", headers)
 				}
 				list = append(list, text)
 			}

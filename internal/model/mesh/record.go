@@ -68,7 +68,7 @@ func encodeRules(rules []Rule) (out []*meshv1.Rule) {
 func (m RequestMatch) encode() *meshv1.RequestMatch {
 	out := &meshv1.RequestMatch{Methods: m.Methods, NotMethods: m.NotMethods, Paths: Strings[string](m.Paths), NotPaths: Strings[string](m.NotPaths)}
 	for _, h := range m.Headers {
-		out.Headers = append(out.Headers, &meshv1.HeaderMatch{Name: h.Name, Values: Strings[string](h.Values), NotValues: Strings[string](h.NotValues)})
+		out.Headers = append(out.Headers, &meshv1.HeaderMatch{Name: h.Name, Values: Strings[string](h.Values), NotValues: Strings[string](h.NotValues), Whole: h.Whole})
 	}
 	return out
 }
@@ -160,7 +160,9 @@ func (d *decoder) request(path string, m *meshv1.RequestMatch) RequestMatch {
 		for _, p := range patterns {
 			d.require(headerPattern.MatchString(p), path, fmt.Sprintf("header %q has an invalid value", h.GetName()))
 		}
-		match.Headers = append(match.Headers, HeaderMatch{Name: h.GetName(), Values: Strings[HeaderPattern](h.GetValues()), NotValues: Strings[HeaderPattern](h.GetNotValues())})
+		match.Headers = append(match.Headers, HeaderMatch{
+			Name: h.GetName(), Values: Strings[HeaderPattern](h.GetValues()), NotValues: Strings[HeaderPattern](h.GetNotValues()), Whole: h.GetWhole(),
+		})
 	}
 	return match
 }

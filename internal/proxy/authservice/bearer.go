@@ -37,28 +37,49 @@ func newBearer(spec auth.Check, client *provider.Client) (b *bearer, err error) 
 	return b, err
 }
 
-// find returns the request's token, or "". alone is false if the backend might read another token than this one.
-func (b *bearer) find(r *request) (token string, alone bool) {
+// foundToken is the result of a search for a request's token.
+type foundToken struct {
+	text      string
+	sent      bool // the backend might find a token, even if text is empty
+	ambiguous bool // the backend might read another token than this one
+	inQuery   bool
+}
+
+func (b *bearer) find(r *request) foundToken {
+	found := b.findInHeaders(r)
+	if !slices.ContainsFunc(b.Providers, func(p auth.Provider) bool { return p.InQuery }) {
+		return found
+	}
+	for _, text := range r.parameters(auth.TokenParameter) {
+		found = foundToken{text: text, sent: true, ambiguous: found.sent || found.ambiguous, inQuery: true}
+	}
+	return found
+}
+
+func (b *bearer) findInHeaders(r *request) foundToken {
 	switch {
 	case b.Header != "":
-		return r.value(b.Header), true
+		return foundToken{text: r.value(b.Header), sent: len(r.header.Values(b.Header)) > 0}
 	case b.Cookie != "":
-		if c, err := (&http.Request{Header: r.header}).Cookie(b.Cookie); err == nil {
-			token = c.Value
+		count := len(b.cookie.FindAllStringIndex(r.value("cookie"), 2))
+		c, err := (&http.Request{Header: r.header}).Cookie(b.Cookie)
+		if err != nil {
+			return foundToken{sent: count > 0, ambiguous: count > 1}
 		}
-		return token, len(b.cookie.FindAllStringIndex(r.value("cookie"), 2)) < 2
+		return foundToken{text: c.Value, sent: c.Value != "", ambiguous: count > 1} // a logout often leaves an empty cookie
 	}
-	token, sent := r.credentials("Bearer")
-	if !sent {
-		return "", !strings.Contains(strings.ToLower(r.value(auth.Authorization)), "bearer ")
+	text, isBearer := r.credentials("Bearer")
+	if !isBearer {
+		return foundToken{ambiguous: strings.Contains(strings.ToLower(r.value(auth.Authorization)), "bearer ")}
 	}
-	return token, !strings.ContainsAny(token, " \t,;")
+	return foundToken{text: text, sent: text != "", ambiguous: strings.ContainsAny(text, " \t,;")}
 }
 
 func (b *bearer) check(ctx context.Context, r *request) answer {
-	token, alone := b.find(r)
+	found := b.find(r)
+	token := found.text
 	switch {
-	case !alone:
+	case found.ambiguous:
 		return deny(http.StatusForbidden, "The request has more than one token.")
 	case token == "":
 		return deny(http.StatusUnauthorized, "A token is required.").with("www-authenticate", bearerChallenge(r))
@@ -75,6 +96,8 @@ func (b *bearer) check(ctx context.Context, r *request) answer {
 	switch {
 	case i < 0:
 		return invalid("The token has another issuer.", nil)
+	case found.inQuery && !b.Providers[i].InQuery:
+		return invalid("A token of this issuer cannot be in the query.", nil)
 	case !current:
 		return invalid("The token has expired or is not valid yet.", nil)
 	}
@@ -87,7 +110,7 @@ func (b *bearer) check(ctx context.Context, r *request) answer {
 		return deny(http.StatusForbidden, "The token is for another audience.")
 	}
 	a := b.rules.decide(c, expiry)
-	if a.allowed && b.Header == "" && b.Cookie == "" {
+	if a.allowed && !found.inQuery && b.Header == "" && b.Cookie == "" {
 		r.normalizeScheme("Bearer", a.decision)
 	}
 	return a

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -16,7 +17,7 @@ import (
 	"aether.io/aether/internal/envoy/auth"
 )
 
-// claims is the payload of a token. Its methods give the same results as Envoy's JWT filter.
+// claims is the payload of a token. Without patterns, its methods give the same results as Envoy's JWT filter.
 type claims struct{ *structpb.Struct }
 
 // readClaims decodes the payload of a token without verifying it.
@@ -68,26 +69,46 @@ func (c claims) time(name string) (time.Time, bool) {
 	return time.Time{}, c.at(name) == nil
 }
 
-// splitScopes turns the claims that hold words into lists (RFC 8693, 4.2).
-func (c claims) splitScopes() {
-	for _, name := range []string{"scope", "scp"} {
+// scopeClaims hold words (RFC 8693, 4.2).
+func scopeClaims() []string { return []string{"scope", "scp"} }
+
+func words(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ' ' })
+}
+
+// withScopeLists returns a copy in which the words of the scope claims are lists.
+func (c claims) withScopeLists() *structpb.Struct {
+	fields := maps.Clone(c.GetFields())
+	for _, name := range scopeClaims() {
 		if text := c.text(name); text != "" {
 			list := &structpb.ListValue{}
-			for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ' ' }) {
+			for _, word := range words(text) {
 				list.Values = append(list.Values, structpb.NewStringValue(word))
 			}
-			c.Fields[name] = structpb.NewListValue(list)
+			fields[name] = structpb.NewListValue(list)
 		}
 	}
+	return &structpb.Struct{Fields: fields}
 }
 
 func (c claims) hasAll(list []auth.RequiredClaim) bool {
-	for _, required := range list {
-		if !slices.ContainsFunc(c.texts(required.Path...), func(v string) bool { return slices.Contains(required.Values, v) }) {
-			return false
+	return !slices.ContainsFunc(list, func(r auth.RequiredClaim) bool { return !slices.ContainsFunc(c.candidates(r), r.Accepts) })
+}
+
+// candidates returns the texts of a claim that a condition compares with its values.
+func (c claims) candidates(r auth.RequiredClaim) []string {
+	isScope := len(r.Path) == 1 && slices.Contains(scopeClaims(), r.Path[0])
+	switch v := c.at(r.Path...).GetKind().(type) {
+	case *structpb.Value_StringValue:
+		if r.Match == auth.MatchWords || r.Match == "" && isScope {
+			return words(v.StringValue)
+		}
+	case *structpb.Value_BoolValue:
+		if r.Match != "" {
+			return nil
 		}
 	}
-	return true
+	return c.texts(r.Path...)
 }
 
 // claimRules says what to do with verified claims.
@@ -96,7 +117,7 @@ type claimRules struct {
 	publish bool
 }
 
-// decide allows a request with the verified claims c, unless one that is required is missing. It modifies c.
+// decide allows a request with the verified claims c, unless one that is required is missing.
 func (r claimRules) decide(c claims, expiry time.Time) answer {
 	d := auth.Decision{Set: map[string]string{}, Expiry: reusableUntil(expiry)}
 	for _, h := range r.Headers {
@@ -104,14 +125,15 @@ func (r claimRules) decide(c claims, expiry time.Time) answer {
 			d.Set[h.Header] = value
 		}
 	}
-	c.splitScopes()
 	if !c.hasAll(r.Required) {
 		return deny(http.StatusForbidden, "Access is denied.")
 	}
 	if r.publish {
-		d.Claims = c.Struct
+		d.Claims = c.withScopeLists()
 	}
-	return allow(d)
+	a := allow(d)
+	a.claims = &c
+	return a
 }
 
 func headerValue(value *structpb.Value, join bool) string {

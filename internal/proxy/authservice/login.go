@@ -75,7 +75,7 @@ func (v visit) dispatch(ctx context.Context) answer {
 	}
 	anonymous := v.begin
 	if v.bearer != nil {
-		if token, _ := v.bearer.find(v.request); token != "" {
+		if v.bearer.find(v.request).text != "" {
 			byToken := v.bearer.check(ctx, v.request)
 			if byToken.allowed {
 				return byToken

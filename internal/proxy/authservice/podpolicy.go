@@ -72,7 +72,7 @@ func (p *policyChecks) loadSettings(c *mesh.Check, client *provider.Client) erro
 		p.service = newPodExternal(settings, client.Trusting(settings.ExternalCAs))
 	}
 	if settings.Token != nil {
-		check := auth.Check{Authentication: auth.Authentication{Token: settings.Token}, PublishClaims: true}
+		check := auth.Check{Authentication: auth.Authentication{Token: settings.Token}}
 		p.tokens, err = newBearer(check, client.Trusting(settings.TokenCAs))
 	}
 	return err
@@ -145,19 +145,17 @@ func (p *policyChecks) authenticate(ctx context.Context, r *podRequest) {
 		return
 	}
 	a := p.run(ctx, r, p.verify)
-	var token *claims
 	if a.allowed {
-		token = &claims{a.decision.Claims}
 		delete(a.decision.Set, auth.Authorization) // the mesh leaves the caller's spelling
 		for name, value := range a.decision.Set {
 			r.header.Set(name, value)
 		}
 	}
-	_, alone := p.tokens.find(r.request)
-	certain := alone && a.err == nil
+	found := p.tokens.find(r.request)
+	certain := !found.ambiguous && a.err == nil
 	for _, rule := range p.tokenRules {
 		switch {
-		case certain && rule.holds(token) != rule.deny:
+		case certain && rule.holds(found.sent, a.claims) != rule.deny:
 			r.passed = append(r.passed, rule.Name)
 		case !a.allowed && rule.Matches(call, rule.deny):
 			r.failures = append(r.failures, failure{rule.Name, a})
@@ -180,8 +178,8 @@ func (p *policyChecks) verify(ctx context.Context, r *podRequest) answer {
 	return a
 }
 
-// holds takes nil for a request without a valid token.
-func (r tokenRule) holds(token *claims) bool {
-	has := func(c *auth.Claims) bool { return token != nil && token.hasAll(c.Required) }
+// holds takes nil claims for a request without a valid token.
+func (r tokenRule) holds(sent bool, token *claims) bool {
+	has := func(m *auth.TokenMatch) bool { return m.Optional && !sent || token != nil && token.hasAll(m.Required) }
 	return (r.With == nil || has(r.With)) && (r.Without == nil || !has(r.Without))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"strings"
 
 	authv3 "github.com/envoyproxy/go-control-plane/envoy/service/auth/v3"
@@ -63,6 +64,26 @@ func escapeNonASCII(uri string) string {
 
 // value returns all lines of a header, joined as in Envoy's cache of decisions.
 func (r *request) value(name string) string { return strings.Join(r.header.Values(name), ",") }
+
+// parameters returns the decoded values of a query parameter. Unlike url.ParseQuery, it drops no malformed value,
+// because the backend might read it.
+func (r *request) parameters(name string) (values []string) {
+	decode := func(text string) string {
+		decoded, err := url.QueryUnescape(text)
+		if err != nil {
+			return text
+		}
+		return decoded
+	}
+	_, query, _ := strings.Cut(r.URI, "?")
+	for part := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' || c == ';' }) {
+		key, value, _ := strings.Cut(part, "=")
+		if decode(key) == name {
+			values = append(values, decode(value))
+		}
+	}
+	return values
+}
 
 // credentials returns the text after the scheme in Authorization, and whether the header has that scheme (RFC 9110, 11.4).
 func (r *request) credentials(scheme string) (string, bool) {

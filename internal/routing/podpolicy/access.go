@@ -66,7 +66,8 @@ func principalsOf(sources []configv1.AccessSource, trustDomain string) (principa
 func headersOf(conditions []configv1.HeaderAccess) (matches []mesh.HeaderMatch) {
 	for _, h := range conditions {
 		matches = append(matches, mesh.HeaderMatch{
-			Name: strings.ToLower(h.Name), Values: mesh.Strings[mesh.HeaderPattern](h.Values), NotValues: mesh.Strings[mesh.HeaderPattern](h.NotValues),
+			Name: strings.ToLower(h.Name), Whole: h.WholeValue,
+			Values: mesh.Strings[mesh.HeaderPattern](h.Values), NotValues: mesh.Strings[mesh.HeaderPattern](h.NotValues),
 		})
 	}
 	return matches

@@ -26,7 +26,7 @@ func withCheck(rule mesh.Rule, r configv1.AccessPolicyRule) mesh.Rule {
 	case r.Action == configv1.AccessExternal:
 		rule.Check = &mesh.Check{Kind: mesh.ExternalCheck}
 	case r.JWT != nil || r.NotJWT != nil:
-		rule.Check = &mesh.Check{Kind: mesh.TokenCheck, Spec: specOf(auth.TokenCondition{With: claimsOf(r.JWT), Without: claimsOf(r.NotJWT)})}
+		rule.Check = &mesh.Check{Kind: mesh.TokenCheck, Spec: specOf(auth.TokenCondition{With: tokenMatchOf(r.JWT), Without: tokenMatchOf(r.NotJWT)})}
 	}
 	if rule.Check != nil && len(rule.Requests) == 0 {
 		rule.Requests = []mesh.RequestMatch{{}}
@@ -39,16 +39,16 @@ func specOf[T auth.TokenCondition | auth.PodSettings](spec T) string {
 	return string(text)
 }
 
-func claimsOf(m *configv1.JWTMatch) *auth.Claims {
+func tokenMatchOf(m *configv1.JWTMatch) *auth.TokenMatch {
 	if m == nil {
 		return nil
 	}
-	out := &auth.Claims{}
+	out := &auth.TokenMatch{Optional: m.Optional}
 	if len(m.Issuers) > 0 {
 		out.Required = []auth.RequiredClaim{{Path: []string{"iss"}, Values: mesh.Strings[string](m.Issuers)}}
 	}
 	for _, r := range m.RequiredClaims {
-		out.Required = append(out.Required, auth.RequiredClaim{Path: auth.ClaimPath(string(r.Claim)), Values: mesh.Strings[string](r.Values)})
+		out.Required = append(out.Required, auth.RequiredClaim{Path: auth.ClaimPath(string(r.Claim)), Values: mesh.Strings[string](r.Values), Match: auth.ClaimMatch(r.Match)})
 	}
 	return out
 }
@@ -119,7 +119,7 @@ func (c *settingsCompiler) authorities(path *field.Path, text string) string {
 }
 
 func (c *settingsCompiler) provider(path *field.Path, spec configv1.AccessJWTProvider) auth.Provider {
-	out := auth.Provider{Issuer: string(spec.Issuer), Audiences: mesh.Strings[string](spec.Audiences)}
+	out := auth.Provider{Issuer: string(spec.Issuer), Audiences: mesh.Strings[string](spec.Audiences), InQuery: spec.AllowInQuery}
 	switch {
 	case spec.Keys.Inline != "":
 		keys, _, err := auth.ParseKeys([]byte(spec.Keys.Inline))

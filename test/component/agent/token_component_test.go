@@ -227,6 +227,22 @@ func (r *tokenRig) tokens(t *testing.T) {
 	))
 	r.await(t, "the denials to be counted", func() error { return r.countedDenials("login") })
 
+	// A token is optional, but must be valid wherever it is. Users whose roles start with "adm" are denied.
+	forged := authserver.NewIssuer(r.issuer.URL).Token()
+	query := "/?access_token=" + strings.TrimPrefix(r.user, "Bearer ")
+	r.applySpecs(t, "web", strings.Replace(tokenProvider, "{issuer:", "{allowInQuery: true, issuer:", 1)+`rules: [{action: Deny, ports: [8080], notJWT: {optional: true}},
+  {action: Deny, ports: [8080], jwt: {requiredClaims: [{claim: /realm/roles, values: ["adm*"], match: Text}]}}]`)
+	must.NoError(t, errors.Join(
+		r.gets(r.client, "/", "", "200 user= "),
+		r.gets(r.client, "/", "Basic YTpi", "200 user= "),
+		r.gets(r.client, "/", r.user, "200 user=user "),
+		r.gets(r.client, query, "", "200 user=user "),
+		r.gets(r.client, "/", r.admin, "403"),
+		r.gets(r.client, "/", "Bearer "+forged, "401 The signature"),
+		r.gets(r.client, "/?a=1;access%5Ftoken="+forged, "", "401 The signature"),
+		r.gets(r.client, query, r.user, "403 The request has more than one token"),
+	))
+
 	// Without keys, a Deny rule for a claim assumes the worst.
 	r.applySpecs(t, "web", strings.Replace(tokenProvider, "9000", "9009", 1)+`rules: [{action: Deny, ports: [8080], jwt: {requiredClaims: [{claim: sub, values: [user]}]}}]`)
 	must.NoError(t, errors.Join(r.gets(r.client, "/", r.user, "503 The keys"), r.gets(r.client, "/", "", "200")))

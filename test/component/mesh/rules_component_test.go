@@ -76,6 +76,27 @@ func TestRequestRules(t *testing.T) {
 	})
 }
 
+func TestWholeValuesOfHeaders(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, plan.Config{})
+	front, to := r.pod("web", "front"), r.pod("shop", "cart")
+	to.serve(t, echoPort)
+	r.applyYAML(to, `{rules: [{action: Allow, from: [{namespace: web}], ports: [8080], http: [{headers: [
+  {name: X-Role, values: [admin, "team-*"], wholeValue: true}, {name: X-Debug, notValues: ["*"], wholeValue: true}]}]}]}`)
+	c, target := front.client(t, false), to.address(echoPort)
+	c.gets(http.StatusForbidden, http.MethodGet, target)
+	for status, requests := range map[int][]string{
+		http.StatusOK:        {"X-Role: admin", "X-Role: team-a\r\nX-Role: guest", "X-Role: team-\xff"},
+		http.StatusForbidden: {"X-Role: Admin", "X-Role: admin\r\nX-Role: admin", "X-Role: guest, team-a", "X-Role: admin\r\nX-Debug:"},
+	} {
+		for _, headers := range requests {
+			conn := front.dial(t, target)
+			conn.send("GET / HTTP/1.1\r\nHost: cart\r\n" + headers + "\r\n\r\n")
+			conn.receive(fmt.Sprint("HTTP/1.1 ", status))
+		}
+	}
+}
+
 func TestAWebSocketOnAnAllowedPathWorks(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, plan.Config{})

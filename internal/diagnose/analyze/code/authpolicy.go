@@ -38,7 +38,7 @@ func authPolicies() []Code {
 		},
 		{
 			ID: AuthPolicyPruned, Severity: Error, Title: "a stored AuthPolicy has lost a field that restricts access",
-			Meaning: "The last kubectl apply set apiKey or external.contextExtensions, and the stored policy lacks that field. The CRD of 0.3.0 drops both, so the policy may allow more.",
+			Meaning: "The last kubectl apply set apiKey, external.contextExtensions or the match of a claim, and the stored policy lacks that field. The CRD of 0.3.0 drops them, so the policy may allow more.",
 			Fix:     "Upgrade the chart aether-crds, and apply the policy again.",
 		},
 	}

@@ -52,7 +52,7 @@ func (c *compiler) keys(path string, spec configv1.JWTKeys) (out auth.Keys) {
 
 func (c *compiler) claims(path string, spec configv1.JWTClaims) (out auth.Claims) {
 	for _, r := range spec.RequiredClaims {
-		out.Required = append(out.Required, auth.RequiredClaim{Path: auth.ClaimPath(string(r.Claim)), Values: texts(r.Values)})
+		out.Required = append(out.Required, auth.RequiredClaim{Path: auth.ClaimPath(string(r.Claim)), Values: texts(r.Values), Match: auth.ClaimMatch(r.Match)})
 	}
 	seen := map[string]bool{}
 	for i, h := range spec.ClaimHeaders {
