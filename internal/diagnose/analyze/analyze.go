@@ -218,7 +218,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lintContainerPorts(documents)
 	a.lintSelectedPods(documents)
 	a.lintStored()
-	a.deferConverted()
+	a.deferConverted(documents)
 	a.explainBackends()
 	a.lintUnreadyServices()
 	a.lintSuspectPorts()

@@ -88,7 +88,7 @@ func (a *analysis) otherMeshOf(namespace string) foreign.Product {
 
 // deferConverted rewrites the findings that ask for a namespace to join the mesh, while the other mesh still enforces
 // the originals. Following their advice would put pods in both meshes.
-func (a *analysis) deferConverted() {
+func (a *analysis) deferConverted(documents []Document) {
 	for i := range a.findings {
 		f := &a.findings[i]
 		k, _ := object.ParseKey(f.Object) // No object has the zero key.
@@ -97,12 +97,20 @@ func (a *analysis) deferConverted() {
 		}
 		namespace := cmp.Or(k.Namespace, k.Name)
 		other := a.otherMeshOf(namespace)
-		if other != "" && slices.ContainsFunc(foreign.Origins(a.objects[k]), func(o foreign.Origin) bool { return o.Product == other }) {
+		enforces := func(o foreign.Origin) bool { return o.Product == other && !a.isDeleted(o, documents) }
+		if other != "" && slices.ContainsFunc(foreign.Origins(a.objects[k]), enforces) {
 			f.Code = code.AwaitsMesh
 			f.Severity = code.Info
 			f.Message = "has no effect until namespace " + namespace + " moves from " + other.Title() + " to Aether's mesh"
 		}
 	}
+}
+
+// isDeleted reports whether a cluster certainly lacks the original of a converted object.
+func (a *analysis) isDeleted(o foreign.Origin, documents []Document) bool {
+	d := a.documentOf(o, documents)
+	exists := d.Foreign != nil || d.Key == o.Key || slices.ContainsFunc(a.c.Pods, func(w Workload) bool { return w.Owner == o.Key })
+	return !exists && a.c.Live && len(a.c.Unlisted) == 0
 }
 
 // Namespaces returns the sorted names of the Namespaces among the documents, and of the namespaces of the others.

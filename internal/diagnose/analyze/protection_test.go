@@ -59,6 +59,15 @@ func TestAccessChecksAtGatewaysNeedAnEquivalent(t *testing.T) {
 	const password, basic, office = "basicAuth: {users: {name: u}}", "basic: {secretRef: {name: u}}", "clientIP: {allow: [192.0.2.0/24]}"
 	old, gateway, route, rule := targeting("Gateway", "old"), targeting("Gateway", "new"), targeting("HTTPRoute", "shop"), targeting("HTTPRoute", "shop/admin")
 	onOld := security("p", old+password)
+	extension := func(spec string) string { return document(envoyGatewayAPI, "EnvoyExtensionPolicy", "p", old+spec) }
+	inspection := func(spec string) string {
+		return replacing("envoy-gateway:EnvoyExtensionPolicy/default/p", document(aetherAPI, "InspectionPolicy", "i", gateway+spec))
+	}
+	coraza := func(engine string) string {
+		return extension("dynamicModule: [{config: {directives: [SecRuleEngine " + engine + "]}}]")
+	}
+	const service = "processor: {backendRef: {name: shop, port: 80}"
+	processor := extension("extProc: [{processingMode: {request: {}}}]")
 	addresses := security("p", old+"authorization: {rules: [{action: Allow, principal: {clientCIDRs: [192.0.2.0/24]}}]}")
 	for name, c := range map[string]struct{ manifests, lost string }{
 		"other parent":            {onOld, "password check has no replacement for HTTPRoute/default/shop"},
@@ -80,6 +89,11 @@ func TestAccessChecksAtGatewaysNeedAnEquivalent(t *testing.T) {
 		"client certificates":     {document(envoyGatewayAPI, "ClientTrafficPolicy", "p", old+"tls: {clientValidation: {}}"), "certificate"},
 		"extension":               {document(envoyGatewayAPI, "EnvoyExtensionPolicy", "p", old+"wasm: [{}]") + auth("a", gateway+basic), "extension"},
 		"patch":                   {document(envoyGatewayAPI, "EnvoyPatchPolicy", "p", "targetRef: {kind: GatewayClass, name: eg}, jsonPatches: [{name: envoy.filters.http.rbac}]"), "extension"},
+		"audited firewall":        {coraza("On") + inspection("firewall: {mode: Audit}"), "audits"},
+		"disabled firewall":       {extension("wasm: [{config: text}]") + inspection("firewall: {mode: Disabled}"), "audits"},
+		"disabled processor":      {processor + inspection("processor: {disabled: true}"), "skips"},
+		"optional processor":      {processor + inspection(service+", failOpen: true}"), "fails open"},
+		"processor of responses":  {processor + inspection(service+", request: None, response: Headers}"), "skips"},
 		"Istio on a Gateway":      {document(istioSecurity, "AuthorizationPolicy", "p", old+"action: DENY, rules: [{}]"), "DENY"},
 
 		"same check":       {manifests: onOld + auth("a", gateway+basic)},
@@ -89,6 +103,10 @@ func TestAccessChecksAtGatewaysNeedAnEquivalent(t *testing.T) {
 		"merged":           {manifests: onOld + auth("a", gateway+basic) + auth("b", route+office+", merge: true")},
 		"exempt route":     {manifests: onOld + security("q", route+"authorization: {defaultAction: Allow}")},
 		"listed addresses": {manifests: addresses + auth("a", route+office)},
+		"same firewall":    {manifests: coraza("On") + inspection("firewall: {mode: Enforce}")},
+		"same audit":       {manifests: coraza("DetectionOnly") + inspection("firewall: {mode: Audit}")},
+		"same processor":   {manifests: processor + inspection(service+"}")},
+		"unused processor": {manifests: extension("extProc: [{}]") + inspection("processor: {disabled: true}")},
 		"harmless patch":   {manifests: document(envoyGatewayAPI, "EnvoyPatchPolicy", "p", old+"jsonPatches: [{name: compressor}]")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -215,4 +233,15 @@ func aPolicyThatAwaitsItsNamespace(t *testing.T) []analyze.Finding {
 		t.Errorf("in no mesh: %v\nin Istio: %v", unprotected, waiting)
 	}
 	return waiting
+}
+
+func TestAConvertedPolicyDoesNotWaitWithoutItsOriginal(t *testing.T) {
+	converted := replacing("istio:AuthorizationPolicy/default/p", document(aetherAPI, "AccessPolicy", "a", "podSelector: {}")) +
+		"---\n{apiVersion: v1, kind: Namespace, metadata: {name: default, labels: {istio-injection: enabled}}}\n"
+	for original, want := range map[string]code.ID{"": code.AccessNoEffect, document(istioSecurity, "AuthorizationPolicy", "p", ""): code.AwaitsMesh} {
+		list := run(t, config(code.Cluster), converted+original)
+		if !slices.Contains(codes(list), want) {
+			t.Errorf("with the original %q, want %s: %v", original, want, list)
+		}
+	}
 }

@@ -39,7 +39,7 @@ func migrations() []Code {
 		},
 		{
 			ID: AwaitsMesh, Severity: Info, Title: "a converted object waits for its namespace to join the mesh",
-			Meaning: "The namespace still has the label or annotation of Istio or Linkerd. Once it is in neither mesh, the object is reported as having no effect.",
+			Meaning: "The namespace still has the label or annotation of Istio or Linkerd. Once it is in neither mesh, or the original is deleted, the object is reported as having no effect.",
 			Fix:     "Take the namespace out of the other mesh, and then label it aether.io/managed=true.",
 		},
 	}

@@ -173,7 +173,7 @@ func (f *finder) extensionChecks(p attachedPolicy) ([]routeCheck, error) {
 	if len(p.settings()) == 0 || p.Key.Kind == patchPolicy && !foreign.MayCheckAccess(patches) {
 		return nil, nil
 	}
-	return []routeCheck{f.needsInspection(checkOf(p.Object, "spec", extensionCheck), p.settings())}, nil
+	return []routeCheck{f.needsInspection(checkOf(p.Object, "spec", extensionCheck), p)}, nil
 }
 
 // attachedChecks returns the checks that Envoy Gateway applies to a rule on a listener.
