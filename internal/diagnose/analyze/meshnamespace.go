@@ -2,14 +2,17 @@ package analyze
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/podpolicy"
 )
 
@@ -126,9 +129,15 @@ func (a *analysis) lintSelectors(n *meshNamespace, kind object.Kind, policies []
 	for _, p := range policies {
 		selects := slices.ContainsFunc(n.pods, func(w Workload) bool { return p.Selects(w.Pod.Labels) }) ||
 			!a.c.Live && slices.ContainsFunc(n.services, func(s *corev1.Service) bool { return p.Selects(s.Spec.Selector) })
-		if known && !selects && !p.Selector.Empty() && p.Problem == "" {
-			k := object.Key{Kind: kind, Namespace: n.name, Name: p.Name}
+		k := object.Key{Kind: kind, Namespace: n.name, Name: p.Name}
+		if known && !selects && !p.Selector.Empty() && p.Problem == "" && !isConvertedDenial(a.objects[k]) {
 			a.report(k, code.PolicySelectsNoPod, "spec.podSelector", "namespace %s has no %s that matches %q, so the policy restricts nothing; check the labels", n.name, missing, p.Selector)
 		}
 	}
+}
+
+// isConvertedDenial reports whether a conversion has closed some pods completely. It does so for pods that do not exist yet.
+func isConvertedDenial(o object.Object) bool {
+	p, is := o.(*configv1.AccessPolicy)
+	return is && len(foreign.Origins(p)) > 0 && reflect.DeepEqual(p.Spec.Rules, []configv1.AccessPolicyRule{{Action: configv1.AccessDeny}})
 }

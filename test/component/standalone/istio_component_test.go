@@ -40,4 +40,33 @@ func TestConvertedIstioGatewayKeepsOrderAndChecks(t *testing.T) {
 			t.Errorf("%s%s: got %d %q, want %d %q", c.host, c.path, status, body, c.status, c.backend)
 		}
 	}
+	for _, c := range []struct {
+		path   string
+		roles  []string
+		status int
+	}{
+		{"/api/admin", []string{"admin"}, http.StatusOK},
+		{"/api/admin", []string{"guest", "admin"}, http.StatusForbidden},
+		{"/api/admin", []string{"admin", "admin"}, http.StatusForbidden},
+		{"/api/orders", nil, http.StatusOK},
+		{"/api/orders", []string{""}, http.StatusOK},
+		{"/api/orders", []string{"é", "guest"}, http.StatusOK},
+		{"/api/orders", []string{"guest-é"}, http.StatusForbidden},
+		{"/api/orders", []string{"guest-\xff"}, http.StatusForbidden},
+		{"/api/orders", []string{"staff-\xff"}, http.StatusOK},
+	} {
+		status, body := w.Get(t.Context(), &http.Client{Transport: withRoles(c.roles), Timeout: w.client.Timeout}, port, "shop.example.com", c.path)
+		if status != c.status {
+			t.Errorf("%s with the roles %q: got %d %q, want %d", c.path, c.roles, status, body, c.status)
+		}
+	}
+}
+
+// withRoles sends each role in its own line.
+type withRoles []string
+
+func (roles withRoles) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header["X-Role"] = roles
+	return http.DefaultTransport.RoundTrip(r)
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -28,11 +27,12 @@ func (c *converter) convertAccess() {
 
 func (c *converter) convertBinding(b *binding) {
 	var rules []accessRule
-	for _, whole := range slice.Where(b.clauses, func(cl clause) bool { return b.tokens == nil || !cl.has(queryAttribute) }) {
-		for _, cl := range b.separateHostPorts(whole) {
-			for _, r := range c.rulesOf(b, cl) {
-				rules = mergeRule(rules, r)
-			}
+	for _, cl := range b.clauses {
+		if b.tokens != nil { // The agent finds the token itself.
+			cl = cl.except(headerAttribute, queryAttribute)
+		}
+		for _, r := range c.rulesOf(b, cl) {
+			rules = mergeRule(rules, r)
 		}
 	}
 	if len(rules) == 0 && len(b.clauses) > 0 && !b.allows() && b.tokens == nil {
@@ -56,9 +56,8 @@ func (c *converter) convertBinding(b *binding) {
 		c.separateLayers(b)
 	}
 	if b.dependsOnOthers() {
-		c.noteLaterPods(b.Subject, b.scope)
+		c.denyLaterPods(b.Subject, b.scope)
 	}
-	b.noteTokenPlaces()
 	c.denyDisabledPorts(b)
 	c.keepPlaintext(b)
 }
@@ -184,8 +183,7 @@ func (c *converter) requestRules(b *binding, cl clause, r accessRule, ports []in
 func (b *binding) noteDeclaredPorts(cl clause) {
 	switch {
 	case b.tokens != nil && (len(b.ports) > 0 || len(b.labels) == 0):
-		b.Differs(cl.field, "the pods fetch the keys")
-		widens(b.Subject, cl.field, "an invalid token is rejected only on the ports that Services or containers declare")
+		b.Differs(cl.field, "the pods fetch the keys, and verify tokens on the ports that Services or containers declare; other ports are denied")
 	case b.tokens != nil:
 		b.Close(cl.field, "the ports of the pods are unknown; add their Services or workloads to the input")
 	case len(b.ports) == 0 && len(b.labels) > 0 && b.namespace == b.Key.Namespace:

@@ -102,7 +102,7 @@ func (g generator) podCall(pod workload, ambient bool) call {
 	return c
 }
 
-// comparePods fails if Aether allows a call that Istio denies without a finding, or if the verdict identical is false.
+// comparePods fails if Aether allows a call that Istio's policies deny, or if the verdict identical is false.
 func (g generator) comparePods(t *testing.T, in installation, seen tally) {
 	t.Helper()
 	input := in.manifests()
@@ -172,15 +172,17 @@ func TestRareCallsToPodsAreDeniedOrReported(t *testing.T) {
 		"an allowed waypoint":          {in: installation{authorizations: one("ALLOW", from("namespaces", "shop")), ambient: true}},
 		"a blocked Service":            {in: installation{sidecar: &sidecar{rootNamespace, "*/cart.shop.svc.cluster.local", true}}},
 		"a blocked namespace":          {in: installation{sidecar: &sidecar{"web", "./*", true}}},
-		"a denied word":                {installation{authorizations: one("DENY", when("request.auth.claims[permission]", "write")), issuers: issuers}, nil},
 		"a later pod with both labels": {in: installation{authorizations: []authorization{{carts, "DENY", to("paths", "/a"), false}, {workload{"shop", labelSet{"team": "data"}}, "ALLOW", nil, false}}}},
+		"a later pod with one label":   {in: installation{authorizations: []authorization{{workload{"shop", labelSet{"app": "stock"}}, "ALLOW", from("requestPrincipals", "*"), false}}, issuers: []requestAuthentication{{workload{"shop", labelSet{"team": "data"}}, firstIssuer, false}}}},
+		"an exact header":              {in: installation{authorizations: one("ALLOW", when("request.headers[x-role]", "admin"))}},
+		"a forbidden header":           {in: installation{authorizations: one("DENY", when("request.headers[x-role]", "*"))}},
+		"any principal":                {in: installation{authorizations: one("ALLOW", from("requestPrincipals", "*")), issuers: issuers}},
+		"a boolean":                    {in: installation{authorizations: one("ALLOW", when("request.auth.claims[verified]", "true")), issuers: issuers}},
+		"an allowed word":              {in: installation{authorizations: one("ALLOW", when("request.auth.claims[scp]", "write")), issuers: issuers}},
+		"a denied word":                {in: installation{authorizations: one("DENY", when("request.auth.claims[permission]", "write")), issuers: issuers}},
+		"a denied prefix":              {in: installation{authorizations: one("DENY", when("request.auth.claims[groups]", "d*")), issuers: issuers}},
+		"optional tokens":              {in: installation{issuers: []requestAuthentication{{shop, secondIssuer, false}, {shop, secondIssuer, true}}}},
 
-		"an exact header":             {installation{authorizations: one("ALLOW", when("request.headers[x-role]", "admin"))}, []string{"repeated header"}},
-		"a forbidden header":          {installation{authorizations: one("DENY", when("request.headers[x-role]", "*"))}, []string{"empty header"}},
-		"any principal":               {installation{authorizations: one("ALLOW", from("requestPrincipals", "*")), issuers: issuers}, []string{"without the claim sub"}},
-		"a boolean":                   {installation{authorizations: one("ALLOW", when("request.auth.claims[verified]", "true")), issuers: issuers}, []string{"as a boolean"}},
-		"an allowed word":             {installation{authorizations: one("ALLOW", when("request.auth.claims[scp]", "write")), issuers: issuers}, []string{"one of its words"}},
-		"optional tokens":             {installation{issuers: []requestAuthentication{{shop, secondIssuer, false}, {shop, secondIssuer, true}}}, []string{"query parameter", "another cookie", "only on the ports"}},
 		"callers without an identity": {installation{peers: strict, disabledForCart: true, jobOptsOut: true, sidecar: &sidecar{"web", "./*", false}}, []string{"despite DISABLE", "opt out", "unlisted Services"}},
 		"a required waypoint":         {installation{authorizations: append(one("ALLOW", from("principals", "cluster.local/ns/shop/sa/waypoint")), authorization{carts, "ALLOW", from("namespaces", "web"), true}), ambient: true}, []string{"to a pod IP"}},
 		"a denied waypoint":           {installation{authorizations: one("ALLOW", from("namespaces", "web")), ambient: true}, []string{"deny their waypoint"}},

@@ -55,7 +55,7 @@ func (c *converter) denyDisabledPorts(b *binding) {
 	if len(clauses) == 0 || b.ambient || !b.atPod() || !slices.ContainsFunc(c.peers, (*peerPolicy).disablesAnyPort) {
 		return
 	}
-	c.noteLaterPods(b.Subject, b.scope)
+	c.denyLaterPods(b.Subject, b.scope)
 	named := c.namedPorts(b.scope)
 	for _, p := range c.peers {
 		s := c.scope(b.namespace, labels.Merge(b.labels, p.labels))

@@ -40,7 +40,7 @@ func (c *converter) backend(v *virtualService, kind object.Kind, d destination, 
 		port = at.port
 	}
 	if d.Subset != "" {
-		name, err = subsetService(rule, service, d.Subset)
+		name, err = c.subsetService(rule, service, d.Subset)
 		if err != nil {
 			return ref, err
 		}
@@ -68,7 +68,7 @@ func (g *gateway) prepareFor(v *virtualService, service *corev1.Service, port in
 }
 
 // subsetService returns a Service for the pods of a subset, and adds it on its first use. The rule may be nil.
-func subsetService(rule *destinationRule, whole *corev1.Service, name string) (key.Name, error) {
+func (c *converter) subsetService(rule *destinationRule, whole *corev1.Service, name string) (key.Name, error) {
 	found := slice.Where(cmp.Or(rule, &destinationRule{}).Subsets, func(s subset) bool { return s.Name == name })
 	if len(found) == 0 || len(whole.Spec.Selector) == 0 || labels.Conflicts(whole.Spec.Selector, found[0].Labels) {
 		return key.Name{}, fmt.Errorf("no DestinationRule selects pods of %s as the subset %s", nameOf(whole), name)
@@ -81,7 +81,7 @@ func subsetService(rule *destinationRule, whole *corev1.Service, name string) (k
 		}
 		rule.services[wanted] = o
 		rule.Add(object.Service, wanted, o)
-		rule.apply(nameOf(o), hostOf(nameOf(whole)))
+		c.applyRule(rule, nameOf(o), hostOf(nameOf(whole)))
 	}
 	return nameOf(rule.services[wanted]), nil
 }

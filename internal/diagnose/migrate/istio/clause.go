@@ -90,6 +90,8 @@ func (cl clause) holds(matches func(condition, string) truth) truth {
 
 func hasWildcard(pattern string) bool { return strings.Contains(pattern, "*") }
 
+func isPrefixPattern(value string) bool { return strings.HasSuffix(value, "*") }
+
 // matchesPattern compares a text with an exact value, a suffix or a prefix.
 func matchesPattern(pattern, text string) bool {
 	switch {

@@ -2,7 +2,6 @@ package istio
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"reflect"
 	"slices"
@@ -72,7 +71,7 @@ type connectionPool struct {
 type clientTLS struct {
 	Mode               string                    `json:"mode"`
 	SNI                gatewayv1.PreciseHostname `json:"sni"`
-	SubjectAltNames    []gatewayv1.Hostname      `json:"subjectAltNames"`
+	SubjectAltNames    []string                  `json:"subjectAltNames"`
 	CAFile             string                    `json:"caCertificates"`
 	InsecureSkipVerify bool                      `json:"insecureSkipVerify"`
 }
@@ -129,7 +128,7 @@ func (c *converter) convertDestinations() {
 	}
 	for _, name := range key.Sorted(services, key.Name.Compare) {
 		if r := c.destinationRule(name); r != nil {
-			r.apply(name, hostOf(name))
+			c.applyRule(r, name, hostOf(name))
 		}
 	}
 }
@@ -190,29 +189,13 @@ func (r *destinationRule) circuitBreaker() *trafficv1.CircuitBreaker {
 	return out
 }
 
-// apply adds the policies for a Service that callers know by a host.
-func (r *destinationRule) apply(service key.Name, host string) {
-	targets := []policyTarget{target(object.Service, service.Name, "")}
+// applyRule adds the policies for a Service that callers know by a host.
+func (c *converter) applyRule(r *destinationRule, service key.Name, host string) {
 	if spec := r.traffic; !reflect.ValueOf(spec).IsZero() {
-		spec.TargetRefs = targets
+		spec.TargetRefs = []policyTarget{target(object.Service, service.Name, "")}
 		r.Add(trafficPolicyKind, service, &trafficv1.TrafficPolicy{Spec: spec})
 	}
-	t := r.Policy.TLS
-	if !t.originates() || t.InsecureSkipVerify || r.broken {
-		return
+	if t := r.Policy.TLS; t.originates() && !t.InsecureSkipVerify && !r.broken {
+		c.originateTLS(r, service, host)
 	}
-	check := gatewayv1.BackendTLSPolicyValidation{Hostname: cmp.Or(t.SNI, gatewayv1.PreciseHostname(host))}
-	for _, name := range t.SubjectAltNames {
-		check.SubjectAltNames = append(check.SubjectAltNames, gatewayv1.SubjectAltName{Type: gatewayv1.HostnameSubjectAltNameType, Hostname: name})
-	}
-	if t.SNI == "" {
-		r.Differs(tlsField, "the server name is %s instead of the request's host; set sni if the certificate has another name", host)
-	}
-	if t.CAFile == "" {
-		check.WellKnownCACertificates = new(gatewayv1.WellKnownCACertificatesSystem)
-	} else {
-		check.CACertificateRefs = []gatewayv1.LocalObjectReference{{Kind: gatewayv1.Kind(object.ConfigMap), Name: gatewayv1.ObjectName(r.Key.Name + "-ca")}}
-		r.Unsupported(tlsField+".caCertificates", "the file is in Istio's pods; copy it to ca.crt of the ConfigMap %s/%s-ca", service.Namespace, r.Key.Name)
-	}
-	r.Add(object.BackendTLSPolicy, service, &gatewayv1.BackendTLSPolicy{Spec: gatewayv1.BackendTLSPolicySpec{TargetRefs: targets, Validation: check}})
 }

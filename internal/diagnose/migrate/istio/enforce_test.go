@@ -107,7 +107,9 @@ func checker(rules *mesh.Rules) func(call) []string {
 }
 
 func (c call) checkRequest() *authv3.CheckRequest {
-	headers := []*corev3.HeaderValue{{Key: ":method", RawValue: []byte(c.method)}, {Key: ":authority", RawValue: []byte(c.host + c.hostPort)}}
+	headers := []*corev3.HeaderValue{
+		{Key: ":method", RawValue: []byte(c.method)}, {Key: ":authority", RawValue: []byte(c.host + c.hostPort)}, {Key: ":path", RawValue: []byte(c.path + c.query("1"))},
+	}
 	for _, name := range sentHeaders {
 		for _, value := range c.Values(name) {
 			headers = append(headers, &corev3.HeaderValue{Key: name, RawValue: []byte(value)})

@@ -11,12 +11,12 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/slice"
+	"aether.io/aether/internal/envoy/auth"
 )
 
 const (
 	authorizationHeader = "authorization"
 	cookieHeader        = "cookie"
-	tokenParameter      = "access_token"
 )
 
 type authenticationSpec struct {
@@ -83,7 +83,7 @@ func (l location) invalidToken() clause {
 
 // lacksToken returns a clause for the requests that have a value, but no valid token in the location.
 func (l location) lacksToken(a attribute, name, value string) clause {
-	return clause{field: "spec.jwtRules", location: &l}.with(a, name, []string{value}, nil).with(subjectAttribute, "", nil, []string{"*"})
+	return clause{field: "spec.jwtRules", location: &l}.with(a, name, []string{value}, nil).with(claimAttribute, "iss", nil, []string{"*"})
 }
 
 func (c *converter) readTokenPolicies() {
@@ -104,8 +104,7 @@ func (c *converter) readTokenPolicies() {
 			p.clauses = append(p.clauses, v.invalidToken())
 		}
 		if slices.ContainsFunc(spec.Rules, jwtRule.readsQuery) {
-			p.clauses = append(p.clauses, location{}.lacksToken(queryAttribute, tokenParameter, "*"))
-			s.Differs("spec.jwtRules", "a token in the query authenticates nobody, and on a Gateway such a request needs a bearer token too")
+			p.clauses = append(p.clauses, location{}.lacksToken(queryAttribute, auth.TokenParameter, "*"))
 		}
 		if !valid {
 			p.denyAll()
@@ -137,19 +136,23 @@ func verifiersOf(policies []*policy) (list []verifier) {
 	return list
 }
 
-// add merges the rules that differ only in their audiences.
+// add merges the rules that differ only in their audiences, and in whether they read the query.
 func (v *verifier) add(r jwtRule) {
 	i := slices.IndexFunc(v.rules, func(o jwtRule) bool {
 		return o.Issuer == r.Issuer && o.Keys == r.Keys && o.KeysURL == r.KeysURL && slices.Equal(o.ClaimHeaders, r.ClaimHeaders)
 	})
-	switch {
-	case i < 0:
+	if i < 0 {
 		v.rules = append(v.rules, r)
-	case len(r.Audiences) == 0 || len(v.rules[i].Audiences) == 0:
-		v.rules[i].Audiences = nil
-	default:
-		v.rules[i].Audiences = distinct(v.rules[i].Audiences, r.Audiences)
+		return
 	}
+	audiences := distinct(v.rules[i].Audiences, r.Audiences)
+	if len(r.Audiences) == 0 || len(v.rules[i].Audiences) == 0 {
+		audiences = nil
+	}
+	if r.readsQuery() {
+		v.rules[i] = r
+	}
+	v.rules[i].Audiences = audiences
 }
 
 func (v verifier) claimHeaders() (list []configv1.JWTClaimHeader) {
@@ -175,7 +178,7 @@ func (v verifier) forPods() *configv1.AccessJWT {
 	out := &configv1.AccessJWT{FromHeader: configv1.AuthHeaderName(v.header), FromCookie: v.cookie, ClaimHeaders: v.claimHeaders()}
 	for _, r := range v.rules {
 		keys := configv1.AccessJWTKeys{Inline: r.Keys, Remote: configv1.AccessEndpoint{URL: r.KeysURL}}
-		out.Providers = append(out.Providers, configv1.AccessJWTProvider{Issuer: r.Issuer, Audiences: r.Audiences, Keys: keys})
+		out.Providers = append(out.Providers, configv1.AccessJWTProvider{Issuer: r.Issuer, Audiences: r.Audiences, Keys: keys, AllowInQuery: r.readsQuery()})
 	}
 	return out
 }

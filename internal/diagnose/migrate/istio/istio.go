@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
@@ -29,6 +30,7 @@ type converter struct {
 	bindings     map[string][]*binding // The key is the namespace.
 	identities   []identity
 	peers        []*peerPolicy
+	laterPods    map[string]*configv1.AccessPolicy // The key describes the namespace and the selector.
 	destinations []*destinationRule
 
 	outboundFilters []outboundFilter
@@ -40,6 +42,7 @@ func Convert(in *migrate.Conversion) {
 	c := &converter{
 		Conversion: in, matcher: migrate.NewMatcher(),
 		services: map[string][]*corev1.Service{}, pods: map[string][]*corev1.Pod{}, bindings: map[string][]*binding{},
+		laterPods: map[string]*configv1.AccessPolicy{},
 	}
 	for _, s := range migrate.All[*corev1.Service](in) {
 		c.services[s.Namespace] = append(c.services[s.Namespace], s)

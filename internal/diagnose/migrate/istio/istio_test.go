@@ -139,3 +139,38 @@ func TestUnconvertedSettingsServeNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestBackendsNeverLoseTheirTLS(t *testing.T) {
+	bundle := "---\n{apiVersion: v1, kind: ConfigMap, metadata: {namespace: shop, name: etc-ca-pem}}\n"
+	for name, c := range map[string]struct {
+		settings, other, want string
+		verdict               analyze.Verdict
+	}{
+		"repeated names": {"subjectAltNames: [a, b, a, b, a, 'spiffe://a/b']", "", "uri: spiffe://a/b", analyze.Different},
+		"too many names": {"subjectAltNames: [a, b, c, d, e, f]", "", "hostname: denied.invalid", analyze.Unsupported},
+		"an address":     {"sni: '2001:db8::1'", "", "hostname: denied.invalid", analyze.Unsupported},
+		"a missing file": {"caCertificates: /etc/ca.pem", "", "name: etc-ca-pem", analyze.Unsupported},
+		"a copied file":  {"caCertificates: /etc/ca.pem", bundle, "name: etc-ca-pem", analyze.Different},
+	} {
+		out := convert(t, c.other+document("networking.istio.io/v1", "DestinationRule", "shop", "p", "host: cart, trafficPolicy: {tls: {mode: SIMPLE, "+c.settings+"}}"))
+		if strings.Count(out.text, "kind: BackendTLSPolicy") != 1 || !strings.Contains(out.text, c.want) || out.verdict != c.verdict {
+			t.Errorf("%s: want %s, and one BackendTLSPolicy with %q:\n%s", name, c.verdict, c.want, out.text)
+		}
+	}
+}
+
+func TestDeniedCallersOfAWaypointAreReported(t *testing.T) {
+	carts := workload{"shop", labelSet{"app": "cart"}}
+	in := installation{ambient: true, authorizations: []authorization{{carts, "DENY", from("notNamespaces", "shop"), false}, {carts, "DENY", to("paths", "/a"), true}}}
+	if out := convert(t, in.manifests()); !strings.Contains(out.text, "shop/p0: spec.rules: the callers of Service cart arrive with their own identities") {
+		t.Errorf("the policy denies callers that Istio allows, without a warning:\n%s", out.text)
+	}
+}
+
+func TestPodsWithoutAProxyGetNoTokenCheck(t *testing.T) {
+	in := installation{issuers: []requestAuthentication{{workload{namespace: "shop"}, firstIssuer, false}}}
+	out := convert(t, in.manifests()+"---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: none}}}\n")
+	if strings.Contains(out.text, "kind: AccessPolicy") || out.verdict == analyze.Unsupported {
+		t.Errorf("Istio verifies no token there:\n%s", out.text)
+	}
+}

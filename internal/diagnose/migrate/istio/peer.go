@@ -189,7 +189,7 @@ func (c *converter) openPorts(subject *migrate.Subject, s scope, ports []int32) 
 			o.Spec.PlaintextPorts = append(o.Spec.PlaintextPorts, configv1.PlaintextPort{Port: port, CIDRs: cidrs})
 		}
 		subject.Add(object.AccessPolicy, key.Name{Namespace: s.namespace, Name: subject.Key.Name + "-plaintext"}, o)
-		c.noteLaterPods(subject, s)
+		c.denyLaterPods(subject, s)
 	}
 }
 

@@ -3,6 +3,7 @@ package istio
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -31,6 +32,15 @@ type policy struct {
 }
 
 func (p *policy) allows() bool { return p.action == allow }
+
+// favors reports whether a call benefits from having one of the values of a condition.
+func (p *policy) favors(cond condition) bool { return p.allows() != cond.negated }
+
+// widens reports a way of calling a pod that fails in Istio, although the policies allow its caller to send the same
+// request. Aether's mesh encrypts every call between its pods, and does not know the address that a caller has dialed.
+func widens(s *migrate.Subject, field, format string, args ...any) {
+	s.Differs(field, "allows more than Istio: "+format, args...)
+}
 
 // denyAll makes the policy deny every call to its targets.
 func (p *policy) denyAll() {
@@ -129,9 +139,6 @@ func (c *converter) readPolicies() {
 		if !valid {
 			p.denyAll()
 		}
-		for _, cl := range p.clauses {
-			p.noteClaims(cl)
-		}
 		c.attach(p, spec.attachment)
 	}
 }
@@ -180,8 +187,8 @@ func (c *converter) attachToPods(p *policy, selector labels.Set) {
 const copiedFromRoot = "applies to the whole mesh, but its replacement covers only the namespaces of the input; repeat it for each new namespace"
 
 func (c *converter) bind(b *binding) {
-	if b.ambient && b.tokens != nil {
-		b.Info("", "has no effect on pods in ambient mode, because it has no targetRefs")
+	if b.tokens != nil && b.atPod() && (b.ambient || !slices.Contains(c.dataplaneModes(b.scope), "")) {
+		b.Info("", "has no effect on pods without a sidecar, because it has no targetRefs")
 		return
 	}
 	c.bindings[b.namespace] = append(c.bindings[b.namespace], b)

@@ -139,14 +139,14 @@ func (b *binding) needsPorts(cl clause) bool {
 
 // closesOtherPorts reports whether the pods must deny undeclared ports, because a denial cannot be applied to them.
 func (b *binding) closesOtherPorts() bool {
-	return b.action != allow && b.tokens == nil && slices.ContainsFunc(b.clauses, b.needsPorts)
+	return b.action != allow && slices.ContainsFunc(b.clauses, b.needsPorts)
 }
 
 // portsOf returns the ports of the rule for a clause, or true for all ports.
 func (c *converter) portsOf(b *binding, cl clause) (ports []int32, all bool) {
 	ports = b.ports.numbers()
 	switch {
-	case b.service != nil, b.tokens != nil:
+	case b.service != nil:
 	case cl.listedPorts() != nil:
 		ports = cl.listedPorts()
 	case b.action != allow && b.needsPorts(cl):

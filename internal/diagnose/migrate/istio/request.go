@@ -58,6 +58,9 @@ func accessPaths(value string, list []string, wide bool) (paths []string, conver
 func (p *policy) accessValues(cl clause, cond condition) (list []string) {
 	wide := !p.favors(cond)
 	for _, value := range cond.values {
+		if cond.attribute == hostAttribute {
+			value = strings.ToLower(value)
+		}
 		var own []string
 		converted := false
 		switch {
@@ -78,14 +81,20 @@ func (p *policy) accessValues(cl clause, cond condition) (list []string) {
 	switch {
 	case cond.attribute == pathAttribute && wide:
 		p.Differs(cl.field, "a denied path is denied in every spelling, such as in upper case or without its final slash")
-	case cond.attribute == hostAttribute:
+	case cond.attribute == hostAttribute && wide:
 		p.Differs(cl.field, "a denied host is denied with any port, and a malformed Host counts against the caller")
-	case cond.name == mesh.HostHeader && !wide:
-		widens(p.Subject, cl.field, "the header host also matches with a port, and in any letter case")
-	case cond.attribute == headerAttribute && p.tokens == nil:
-		p.notePodHeader(cl, cond)
+	case cond.attribute == hostAttribute:
+		p.Differs(cl.field, "an allowed host matches only in lower case")
+	case cond.attribute == headerAttribute && !p.comparesWhole(cond):
+		p.Differs(cl.field, "a denied value of a header is also denied in another letter case, and as an element of a list")
 	}
 	return distinct(list)
+}
+
+// comparesWhole reports whether a condition on a header needs Istio's comparison. For other denials, Aether's default
+// matches further spellings.
+func (p *policy) comparesWhole(cond condition) bool {
+	return p.favors(cond) || cond.attribute == headerAttribute && slices.Contains(cond.values, "*")
 }
 
 // httpEntries converts the conditions on the method, path and headers. It returns false if the rule must be left out.
@@ -110,7 +119,7 @@ func (p *policy) httpEntries(cl clause) (list []configv1.HTTPAccess, possible bo
 		case cond.attribute == pathAttribute:
 			entry.Paths = mesh.Strings[configv1.AccessPath](values)
 		default:
-			entry.Headers = withHeader(entry.Headers, cond, mesh.Strings[configv1.AccessHeaderValue](values))
+			entry.Headers = append(entry.Headers, p.headerAccess(cond, mesh.Strings[configv1.AccessHeaderValue](values)))
 		}
 	}
 	if reflect.ValueOf(entry).IsZero() {
@@ -123,18 +132,9 @@ func (p *policy) httpEntries(cl clause) (list []configv1.HTTPAccess, possible bo
 	return list, true
 }
 
-func withHeader(list []configv1.HeaderAccess, cond condition, values []configv1.AccessHeaderValue) []configv1.HeaderAccess {
-	i := slices.IndexFunc(list, func(h configv1.HeaderAccess) bool {
-		return h.Name == cond.name && (cond.negated && h.NotValues == nil || !cond.negated && h.Values == nil)
-	})
-	if i < 0 {
-		i = len(list)
-		list = append(list, configv1.HeaderAccess{Name: cond.name})
-	}
+func (p *policy) headerAccess(cond condition, values []configv1.AccessHeaderValue) configv1.HeaderAccess {
 	if cond.negated {
-		list[i].NotValues = values
-	} else {
-		list[i].Values = values
+		return configv1.HeaderAccess{Name: cond.name, NotValues: values, WholeValue: p.comparesWhole(cond)}
 	}
-	return list
+	return configv1.HeaderAccess{Name: cond.name, Values: values, WholeValue: p.comparesWhole(cond)}
 }

@@ -168,7 +168,7 @@ func TestTheFirstMatchWins(t *testing.T) {
 
 var proxies = workload{"edge", labelSet{"istio": "ingress"}}
 
-// compareGateways fails if a request reaches another backend than in Istio, unless the report accounts for it.
+// compareGateways fails if a request reaches another backend than in Istio, or any backend although Istio denies it.
 func (g generator) compareGateways(t *testing.T, in installation, services []virtualService, input string, seen tally) {
 	t.Helper()
 	input += in.manifests()
@@ -181,10 +181,7 @@ func (g generator) compareGateways(t *testing.T, in installation, services []vir
 		correct := got == want || len(c.roles) > 1 // The report says that routes read a repeated header differently.
 		switch {
 		case got != "" && !allowed:
-			findings := out.explain(in, c)
-			correct = correct && findings != nil
-			seen.add(findings)
-			seen["reported"]++
+			correct = false
 		case got != "":
 			seen["allowed"]++
 		case !allowed:
@@ -204,8 +201,7 @@ func (g generator) compareGateways(t *testing.T, in installation, services []vir
 // other spellings.
 func (in installation) mayDenyMore(c call) bool {
 	text := in.manifests()
-	return c.path == "/A" || c.path == "/a/" || c.place == inQuery || c.hostPort != "" && strings.Contains(strings.ToLower(text), "hosts") ||
-		strings.Contains(text, "[permission]")
+	return c.path == "/A" || c.path == "/a/" || c.place == inQuery || c.hostPort != "" && strings.Contains(strings.ToLower(text), "hosts")
 }
 
 func TestGatewaysAllowNothingThatIstioDenies(t *testing.T) {
@@ -231,6 +227,9 @@ func TestRareRequestsToGatewaysAreDenied(t *testing.T) {
 	for name, in := range map[string]installation{
 		"a host with a port":           {authorizations: []authorization{{proxies, "ALLOW", to("hosts", "a.example.com", "b.example.com:8080"), false}}},
 		"an empty header":              {authorizations: []authorization{{proxies, "DENY", when("request.headers[x-role]", "*"), false}}},
+		"a repeated header":            {authorizations: []authorization{{proxies, "ALLOW", when("request.headers[x-role]", "admin", "adam"), false}}},
+		"a denied list":                {authorizations: []authorization{{proxies, "DENY", when("request.headers[x-role]", "a,b"), false}}},
+		"a token without a subject":    {authorizations: []authorization{{proxies, "ALLOW", from("requestPrincipals", "*"), false}}, issuers: []requestAuthentication{{proxies, firstIssuer, false}}},
 		"a token in the query":         {issuers: []requestAuthentication{{proxies, secondIssuer, false}}},
 		"a token after another cookie": {issuers: []requestAuthentication{{proxies, secondIssuer, true}}},
 	} {
@@ -238,9 +237,6 @@ func TestRareRequestsToGatewaysAreDenied(t *testing.T) {
 			seen := tally{}
 			newGenerator(0).compareGateways(t, in, services, input, seen)
 			seen.require(t, 1, "allowed", "denied")
-			if seen["reported"] > 0 {
-				t.Error("Aether allows requests that Istio denies")
-			}
 		})
 	}
 }

@@ -62,9 +62,18 @@ func (s scope) overlaps(o scope) bool {
 	return slices.ContainsFunc(s.pods, func(p *corev1.Pod) bool { return selects(o.labels, p.Labels) })
 }
 
-// isRelatedByPods reports whether a later pod can change the results of covers or overlaps.
-func (s scope) isRelatedByPods(o scope) bool {
-	return !labels.Conflicts(s.labels, o.labels) && !s.overlaps(o) || s.covers(o) != selects(s.labels, o.labels) || o.covers(s) != selects(o.labels, s.labels)
+// missingLabels returns the sorted names of the labels that another scope requires, and s does not.
+func (s scope) missingLabels(o scope) []string {
+	return slice.Where(key.Sorted(o.labels, strings.Compare), func(name string) bool { return !selects(labels.Set{name: o.labels[name]}, s.labels) })
+}
+
+// rarestLabel returns the missing label that the fewest pods of s have, and their number. One must be missing.
+func (s scope) rarestLabel(o scope) (name string, pods int) {
+	count := func(name string) int {
+		return len(slice.Where(s.pods, func(p *corev1.Pod) bool { return p.Labels[name] == o.labels[name] }))
+	}
+	name = slices.MinFunc(s.missingLabels(o), func(a, b string) int { return count(a) - count(b) })
+	return name, count(name)
 }
 
 // canExcludeLaterPods reports whether a later pod may be in both scopes, and has a label that today's pods of s lack.
@@ -90,11 +99,7 @@ func (s scope) selector() configv1.PodSelector {
 func (s scope) without(others []scope) configv1.PodSelector {
 	excluded := map[string][]configv1.LabelValue{}
 	for _, o := range others {
-		count := func(name string) int {
-			return len(slice.Where(s.pods, func(p *corev1.Pod) bool { return p.Labels[name] == o.labels[name] }))
-		}
-		names := slice.Where(key.Sorted(o.labels, strings.Compare), func(name string) bool { return !selects(labels.Set{name: o.labels[name]}, s.labels) })
-		rarest := slices.MinFunc(names, func(a, b string) int { return count(a) - count(b) })
+		rarest, _ := s.rarestLabel(o)
 		excluded[rarest] = append(excluded[rarest], configv1.LabelValue(o.labels[rarest]))
 	}
 	out := s.selector()
@@ -120,12 +125,20 @@ func (c *converter) isLabeled(namespace string) bool {
 	return slices.ContainsFunc([]string{"istio-injection", "istio.io/rev", dataplaneLabel, mesh.ManagedLabel}, labels.Set(c.namespace(namespace).Labels).Has)
 }
 
-// isAmbient reports whether ztunnel enforces the policies of some pods of a scope. A sidecar takes precedence over it.
-func (c *converter) isAmbient(s scope) bool {
+// dataplaneModes returns the mode of each pod of a scope, or that of a new pod if the input has none. It is "" for a
+// pod that may have a sidecar, which takes precedence.
+func (c *converter) dataplaneModes(s scope) (modes []string) {
 	own := c.namespace(s.namespace).Labels
-	ambient := func(p *corev1.Pod) bool {
-		injected := p.Labels[injectLabel] == "true" || own["istio-injection"] == "enabled"
-		return cmp.Or(p.Labels[dataplaneLabel], own[dataplaneLabel]) == "ambient" && !injected
+	for _, p := range orZero(s.pods) {
+		pod := cmp.Or(p, &corev1.Pod{}).Labels
+		mode := cmp.Or(pod[dataplaneLabel], own[dataplaneLabel])
+		if pod[injectLabel] == "true" || own["istio-injection"] == "enabled" {
+			mode = ""
+		}
+		modes = append(modes, mode)
 	}
-	return slices.ContainsFunc(s.pods, ambient) || len(s.pods) == 0 && ambient(&corev1.Pod{})
+	return modes
 }
+
+// isAmbient reports whether ztunnel enforces the policies of some pods of a scope.
+func (c *converter) isAmbient(s scope) bool { return slices.Contains(c.dataplaneModes(s), "ambient") }

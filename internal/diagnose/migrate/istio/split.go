@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/migrate"
 	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
@@ -116,7 +117,33 @@ func (g *gateway) policyHosts() (hosts []string) {
 	return slice.Where(hosts, hostname.Valid)
 }
 
-var forwardingHeader = regexp.MustCompile(`^(x-forwarded-.*|forwarded|x-real-ip)$`)
+var (
+	forwardingHeader = regexp.MustCompile(`^(x-forwarded-.*|forwarded|x-real-ip)$`)
+	// oneLineHeader matches the headers that Envoy always joins, and that clients.joinHeaders cannot list.
+	oneLineHeader = regexp.MustCompile(`^(host|upgrade|content-length|expect|x-request-id)$`)
+	plainHeader   = regexp.MustCompile(`^[a-z0-9][-a-z0-9]{0,63}$`)
+)
+
+func isFromClient(name string) bool {
+	return !reservedHeader.MatchString(name) && !forwardingHeader.MatchString(name)
+}
+
+func isJoinable(name string) bool {
+	return plainHeader.MatchString(name) && isFromClient(name) && !oneLineHeader.MatchString(name) &&
+		!slices.Contains([]string{"trailer", "traceparent", "tracestate"}, name)
+}
+
+// joinHeaders makes routes see the headers of a policy as Istio does. Otherwise any one line of a header would match.
+func (g *gateway) joinHeaders(p *policy) {
+	clients := g.parameters.Spec.Clients
+	for _, cl := range p.clauses {
+		for _, cond := range cl.only(headerAttribute).conditions {
+			if p.tokens == nil && isJoinable(cond.name) {
+				clients.JoinHeaders = slice.AppendNew(clients.JoinHeaders, configv1.ClientHeaderName(cond.name))
+			}
+		}
+	}
+}
 
 // testFor returns the match for a value of a condition, or false if a route cannot see the attribute.
 func (s *splitter) testFor(p *policy, cond condition, value string) (migrate.Match, bool) {
@@ -143,7 +170,8 @@ func (s *splitter) testFor(p *policy, cond condition, value string) (migrate.Mat
 	case headerAttribute:
 		m.Headers = []route.HeaderMatch{{Name: cond.name, Value: p.headerExpression(cond, value), Regex: true}}
 		changed := p.action != custom && p.tokens == nil && slices.Contains(s.gateway.identityHeaders(), cond.name)
-		return m, !changed && !reservedHeader.MatchString(cond.name) && !forwardingHeader.MatchString(cond.name)
+		whole := p.tokens != nil || oneLineHeader.MatchString(cond.name) || isJoinable(cond.name)
+		return m, !changed && whole && isFromClient(cond.name)
 	default:
 		return m, false
 	}

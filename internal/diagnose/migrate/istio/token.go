@@ -11,12 +11,6 @@ import (
 	"aether.io/aether/internal/model/mesh"
 )
 
-// Both products split the claim scope into words. Only one of them splits each of these claims.
-const (
-	splitByAether = "scp"
-	splitByIstio  = "permission"
-)
-
 // claimName returns the name of a claim, or a JSON Pointer for a nested one.
 func claimName(parts []string) (name string) {
 	if len(parts) == 1 && !strings.HasPrefix(parts[0], "/") {
@@ -30,20 +24,32 @@ func claimName(parts []string) (name string) {
 
 // tokenMatch converts the values of a condition on the token, or returns nil.
 func tokenMatch(cond condition) *configv1.JWTMatch {
-	values := mesh.Strings[configv1.JWTValue](distinct(cond.values))
+	values := distinct(cond.values)
 	switch {
-	case slices.Contains(values, "*") && (cond.attribute == subjectAttribute || cond.name == "iss"):
-		return &configv1.JWTMatch{}
+	case cond.attribute == subjectAttribute && slices.Contains(values, "*"):
+		return &configv1.JWTMatch{RequiredClaims: requireClaim("sub", []string{"*"})}
 	case cond.attribute == subjectAttribute:
-		return subjectMatch(distinct(cond.values))
-	case slices.ContainsFunc(cond.values, hasWildcard):
-		return nil
-	case (cond.name == splitByAether || cond.name == splitByIstio) && strings.Contains(strings.Join(cond.values, ""), " "):
-		return nil
-	case cond.name == "iss":
-		return &configv1.JWTMatch{Issuers: values}
+		return subjectMatch(values)
+	case cond.name == "iss" && slices.Contains(values, "*"):
+		return &configv1.JWTMatch{}
+	case cond.name == "iss" && !slices.ContainsFunc(values, hasWildcard):
+		return &configv1.JWTMatch{Issuers: mesh.Strings[configv1.JWTValue](values)}
 	}
-	return &configv1.JWTMatch{RequiredClaims: []configv1.JWTRequiredClaim{{Claim: configv1.JWTClaimName(cond.name), Values: values}}}
+	return &configv1.JWTMatch{RequiredClaims: requireClaim(cond.name, values)}
+}
+
+// requireClaim sets match only if Aether would otherwise compare the claim differently. Istio compares only strings,
+// and splits scope and permission into words.
+func requireClaim(name string, values []string) []configv1.JWTRequiredClaim {
+	out := configv1.JWTRequiredClaim{Claim: configv1.JWTClaimName(name), Values: mesh.Strings[configv1.JWTValue](values)}
+	differs := slices.ContainsFunc(values, func(value string) bool { return hasWildcard(value) || value == "true" || value == "false" })
+	switch {
+	case name == "permission", name == "scope" && differs:
+		out.Match = configv1.JWTClaimWords
+	case name == "scp", differs:
+		out.Match = configv1.JWTClaimText
+	}
+	return []configv1.JWTRequiredClaim{out}
 }
 
 // subjectMatch converts pairs of issuer and subject. It returns nil unless all issuers have the same subjects.
@@ -54,17 +60,11 @@ func subjectMatch(pairs []string) *configv1.JWTMatch {
 		issuers = distinct(issuers, []string{strings.TrimSuffix(issuer, "/")})
 		subjects = distinct(subjects, []string{subject})
 	}
-	m := &configv1.JWTMatch{Issuers: mesh.Strings[configv1.JWTValue](issuers)}
-	switch {
-	case len(issuers)*len(subjects) != len(pairs), slices.ContainsFunc(issuers, hasWildcard):
-		return nil
-	case slices.Contains(subjects, "*"):
-		return m
-	case slices.ContainsFunc(subjects, hasWildcard):
+	startsAnywhere := func(subject string) bool { return subject != "*" && strings.HasPrefix(subject, "*") } // That asterisk is no wildcard.
+	if len(issuers)*len(subjects) != len(pairs) || slices.ContainsFunc(issuers, hasWildcard) || slices.ContainsFunc(subjects, startsAnywhere) {
 		return nil
 	}
-	m.RequiredClaims = []configv1.JWTRequiredClaim{{Claim: "sub", Values: mesh.Strings[configv1.JWTValue](subjects)}}
-	return m
+	return &configv1.JWTMatch{Issuers: mesh.Strings[configv1.JWTValue](issuers), RequiredClaims: requireClaim("sub", subjects)}
 }
 
 // bothTokens returns the match for the tokens that satisfy two matches, or nil. The first may be nil.
@@ -72,7 +72,7 @@ func bothTokens(a, b *configv1.JWTMatch) *configv1.JWTMatch {
 	if a == nil {
 		return b
 	}
-	m := &configv1.JWTMatch{Issuers: slices.Concat(a.Issuers, b.Issuers), RequiredClaims: slices.Concat(a.RequiredClaims, b.RequiredClaims)}
+	m := &configv1.JWTMatch{Issuers: slices.Concat(a.Issuers, b.Issuers), RequiredClaims: slice.AppendNew(a.RequiredClaims, b.RequiredClaims...)}
 	if a.Issuers != nil && b.Issuers != nil {
 		m.Issuers = slice.Where(a.Issuers, func(issuer configv1.JWTValue) bool { return slices.Contains(b.Issuers, issuer) })
 		if m.Issuers == nil {
@@ -143,9 +143,8 @@ func (c *converter) tokenTestsAt(b *binding, cl clause) []tokenTest {
 	}
 	list, converted := tokenTests(cl, verifiersOf(sources))
 	requiresToken := slices.ContainsFunc(cl.only(tokenAttributes...).conditions, func(cond condition) bool { return !cond.negated })
-	deniesWord := slices.ContainsFunc(cl.only(claimAttribute).conditions, func(cond condition) bool { return cond.name == splitByIstio && !b.favors(cond) })
 	switch {
-	case !converted || deniesWord || b.allows() && !requiresToken:
+	case !converted || b.allows() && !requiresToken:
 		converted = false
 		b.approximate(cl, "an AccessPolicy cannot express these conditions on the token")
 	case partial:
@@ -155,10 +154,22 @@ func (c *converter) tokenTestsAt(b *binding, cl clause) []tokenTest {
 		b.Differs(cl.field, "no RequestAuthentication of the input applies to the same target and issuer, so no request has such a token")
 	}
 	switch {
+	case converted && b.tokens != nil:
+		return onlyInvalid(list)
 	case converted:
 		return list
 	case b.allows():
 		return nil
 	}
 	return []tokenTest{{}}
+}
+
+// onlyInvalid makes the tests for requests without a valid token spare those without any token.
+func onlyInvalid(list []tokenTest) []tokenTest {
+	for i, t := range list {
+		if t.without != nil {
+			list[i].without = &configv1.JWTMatch{Optional: true}
+		}
+	}
+	return list
 }

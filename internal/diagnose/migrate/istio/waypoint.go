@@ -160,13 +160,14 @@ func (c *converter) noteBothPaths(b *binding) {
 		deniesWaypoint := func(port int32) bool {
 			return c.admits([]*binding{b}, behind, waypoint, port) != yes && c.admits(slice.Where(all, (*binding).atPod), behind, waypoint, port) != yes
 		}
-		if len(layer) == 0 && slices.ContainsFunc(b.clauses, func(cl clause) bool { return cl.has(callerAttributes...) }) {
+		replaced := b.allows() && slices.ContainsFunc(layer, (*binding).allows)
+		if !replaced && slices.ContainsFunc(b.clauses, func(cl clause) bool { return cl.has(callerAttributes...) }) {
 			b.Differs("spec.rules", "the callers of Service %s arrive with their own identities instead of the waypoint's; check that the rules allow them", service.Name)
 		}
 		switch {
 		case len(layer) == 0 && slices.ContainsFunc(ports.numbers(), deniesWaypoint):
 			widens(b.Subject, "spec.rules", "the pods deny their waypoint, but a caller that may call a pod IP may now call Service %s too", service.Name)
-		case b.allows() && slices.ContainsFunc(layer, (*binding).allows):
+		case replaced:
 			widens(b.Subject, "spec.rules", "a caller that may call Service %s through its waypoint may now send the same call to a pod IP", service.Name)
 		}
 	}

@@ -33,6 +33,10 @@ spec:
   - from: [{source: {notRemoteIpBlocks: [192.0.2.0/24]}}]
     to: [{operation: {hosts: [office.example.com]}}]
   - to: [{operation: {notHosts: [shop.example.com], paths: [/api/cart]}}]
+  - to: [{operation: {paths: [/api/admin]}}]
+    when: [{key: "request.headers[x-role]", notValues: [admin]}]
+  - to: [{operation: {paths: [/api/orders]}}]
+    when: [{key: "request.headers[x-role]", values: ["guest*"]}]
 ---
 apiVersion: security.istio.io/v1
 kind: RequestAuthentication

@@ -8,7 +8,6 @@
 # warning: AuthorizationPolicy/office/login: a request without a route gets 404, and one without a required token 401
 
 # AuthorizationPolicy/office/staff: different
-# warning: AuthorizationPolicy/office/staff: spec.rules[0]: allows more than Istio: a valid token without the claim sub counts as a request principal
 # warning: AuthorizationPolicy/office/staff: a request without a route gets 404, and one without a required token 401
 
 # AuthorizationPolicy/shop/from-gateway: identical
@@ -34,6 +33,7 @@ spec:
 
 # DestinationRule/shop/pay: different
 # warning: DestinationRule/shop/pay: spec.trafficPolicy.tls: only Gateways originate this TLS, without an identity in the mesh; other callers must use TLS themselves
+# warning: DestinationRule/shop/pay: spec.trafficPolicy.tls: the server needs a certificate of a public CA, even if Istio's pods trust others or verify none
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: BackendTLSPolicy
@@ -82,7 +82,7 @@ spec:
 
 # RequestAuthentication/office/staff: different
 # warning: RequestAuthentication/office/staff: spec.jwtRules[0]: the application also receives the token
-# warning: RequestAuthentication/office/staff: spec.jwtRules: a token in the query authenticates nobody, and on a Gateway such a request needs a bearer token too
+# warning: RequestAuthentication/office/staff: spec.jwtRules: on a Gateway, a token in the query authenticates nobody, and such a request needs a bearer token too
 # warning: RequestAuthentication/office/staff: a request without a route gets 404, and one without a required token 401
 
 ---
@@ -186,6 +186,11 @@ spec:
         namespace: office
         port: 5556
       issuer: http://dex.office.svc:5556
+    requiredClaims:
+    - claim: sub
+      match: Text
+      values:
+      - '*'
   targetRefs:
   - group: gateway.networking.k8s.io
     kind: Gateway
