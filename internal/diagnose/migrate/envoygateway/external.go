@@ -10,6 +10,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/key"
 )
 
 type externalAuth struct {
@@ -74,13 +75,36 @@ func (b *authBuilder) convertExternal(in *externalAuth) {
 		b.fail(field, "has neither http nor grpc")
 	}
 	if in.RecomputeRoute {
-		b.fail(field+".recomputeRoute", "the service's headers cannot select the route")
+		b.checkRecomputation(field+".recomputeRoute", in)
 	}
 	if in.FailOpen {
 		b.Differs(field+".failOpen", "requests get 503 while the service fails")
 	} else if in.StatusOnError != 503 {
 		b.Differs(field, "requests get 503 instead of %d while the service fails", cmp.Or(in.StatusOnError, 403))
 	}
+}
+
+// checkRecomputation accepts recomputeRoute if the second match must select the same rule as the first. An HTTP service
+// changes only headers, but it can remove any of them with x-envoy-auth-headers-to-remove. The validation of the result
+// rejects Host and pseudo-headers in headersToBackend. A gRPC service can also change the query.
+func (b *authBuilder) checkRecomputation(field string, in *externalAuth) {
+	const lack = "the service's headers cannot select the route"
+	if in.HTTP == nil {
+		b.fail(field, lack)
+		return
+	}
+	if len(b.at.gateways) == 0 {
+		b.fail(field, "%s; add the Gateway and its routes to the input, to show that no rule matches headers", lack)
+		return
+	}
+	for _, k := range key.Sorted(b.c.Objects, object.Key.Compare) {
+		r := asRoute(b.c.Objects[k])
+		if r != nil && b.c.attachesTo(r, b.at.gateways) && b.c.matchesHeaders(r) {
+			b.fail(field, "%s, and %s on the same Gateway may match headers", lack, k)
+			return
+		}
+	}
+	b.Differs(field, "is dropped, because no rule of the Gateway in the input matches headers; such a rule would match before the service is called")
 }
 
 func headerNames[T ~string](b *authBuilder, field string, names []string) (out []T) {

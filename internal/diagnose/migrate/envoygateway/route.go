@@ -133,6 +133,40 @@ func (c *converter) listenersOf(r *route, ref gatewayv1.ParentReference) (out []
 	return out
 }
 
+// attachesTo reports whether one of the Gateways serves a route.
+func (c *converter) attachesTo(r *route, gateways []*gateway) bool {
+	isServed := func(l *listener) bool { return slices.Contains(gateways, l.parent.gateway) }
+	return slices.ContainsFunc(*r.parents, func(ref gatewayv1.ParentReference) bool {
+		return slices.ContainsFunc(c.listenersOf(r, ref), isServed)
+	})
+}
+
+// matchesHeaders reports whether a rule of a route may depend on a header. An HTTPRouteFilter that is missing or
+// unsupported counts, because it can match cookies.
+func (c *converter) matchesHeaders(r *route) bool {
+	isUnknown := func(f gatewayv1.HTTPRouteFilter) bool {
+		if f.ExtensionRef == nil {
+			return false
+		}
+		s := c.filters[key.Name{Namespace: r.GetNamespace(), Name: string(f.ExtensionRef.Name)}]
+		return s == nil || !s.valid
+	}
+	switch o := r.Object.(type) {
+	case *gatewayv1.HTTPRoute:
+		hasHeaders := func(m gatewayv1.HTTPRouteMatch) bool { return len(m.Headers) > 0 }
+		return slices.ContainsFunc(o.Spec.Rules, func(in gatewayv1.HTTPRouteRule) bool {
+			return slices.ContainsFunc(in.Matches, hasHeaders) || slices.ContainsFunc(in.Filters, isUnknown)
+		})
+	case *gatewayv1.GRPCRoute:
+		hasHeaders := func(m gatewayv1.GRPCRouteMatch) bool { return len(m.Headers) > 0 }
+		isExtension := func(f gatewayv1.GRPCRouteFilter) bool { return f.ExtensionRef != nil }
+		return slices.ContainsFunc(o.Spec.Rules, func(in gatewayv1.GRPCRouteRule) bool {
+			return slices.ContainsFunc(in.Matches, hasHeaders) || slices.ContainsFunc(in.Filters, isExtension)
+		})
+	}
+	return false
+}
+
 // parentRefs returns references to some of a route's listeners. They keep the original form where possible.
 func (c *converter) parentRefs(r *route, listeners []*listener) (out []gatewayv1.ParentReference) {
 	for _, ref := range *r.parents {
