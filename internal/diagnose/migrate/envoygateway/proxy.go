@@ -34,10 +34,11 @@ type proxySpec struct {
 	Concurrency   raw `json:"concurrency" differs:"the chart sets the number of workers of all proxies"`
 	RoutingType   raw `json:"routingType" differs:"Aether always connects to endpoints, not to cluster IPs"`
 	MergeBackends raw `json:"mergeBackends" ignored:"routes always share the clusters of a Service"`
-	Modules       raw `json:"dynamicModules" ignored:"Aether loads no modules; see the findings of the policies that use them"`
 	LuaValidation raw `json:"luaValidation" ignored:"Aether runs no Lua scripts"`
 	Bootstrap     raw `json:"bootstrap" unsupported:"Aether does not patch Envoy's configuration"`
 	FilterOrder   raw `json:"filterOrder" unsupported:"the order of Aether's checks is fixed"`
+
+	Modules []moduleEntry `json:"dynamicModules" ignored:"Aether loads no modules; see the findings of the policies that use them"`
 }
 
 type kubernetesProvider struct {
@@ -140,7 +141,7 @@ func (c *converter) convertProxy(g *gateway, old *gatewayv1.Gateway) {
 	out := &g.parameters.Spec
 	out.Mode = new(configv1.GatewayModeDedicated)
 	out.DrainSeconds = cmp.Or(e.seconds("spec.shutdown.drainTimeout", spec.Shutdown.DrainTimeout, bounds{0, 86400}), new(int32(60)))
-	out.Dedicated = g.dedicated(e, spec.Provider.Kubernetes)
+	out.Dedicated = g.dedicated(e, spec.Provider.Kubernetes, spec.Modules)
 	serviceErr := g.convertService(e, spec)
 	if err := cmp.Or(lookupErr, parseErr, serviceErr); err != nil {
 		g.Unsupported("", "%v; the new Service has the type ClusterIP, because the old one may admit only some clients", err)

@@ -20,6 +20,7 @@ type workload struct {
 	Container struct {
 		Resources *configv1.PodResources `json:"resources"`
 		Env       []configv1.EnvVar      `json:"env"`
+		Mounts    []volumeMount          `json:"volumeMounts"`
 
 		Image           raw `json:"image" differs:"the chart sets the Envoy image of all proxies"`
 		ImageRepository raw `json:"imageRepository" differs:"the chart sets the Envoy image of all proxies"`
@@ -27,6 +28,8 @@ type workload struct {
 	} `json:"container"`
 	Pod struct {
 		configv1.PodTemplate `json:",inline"`
+
+		Volumes []volume `json:"volumes"`
 
 		SecurityContext  raw `json:"securityContext" differs:"proxies have the chart's security context"`
 		ImagePullSecrets raw `json:"imagePullSecrets" differs:"the chart sets the pull secrets of all proxies"`
@@ -66,15 +69,16 @@ type autoscaler struct {
 	Name        raw                        `json:"name" ignored:"Aether names the autoscaler after the Gateway and its class"`
 }
 
-func (g *gateway) dedicated(e effective, in kubernetesProvider) *configv1.DedicatedProxies {
+func (g *gateway) dedicated(e effective, in kubernetesProvider, modules []moduleEntry) *configv1.DedicatedProxies {
 	w, field := in.Deployment, kubernetesField+"envoyDeployment"
 	if in.DaemonSet != nil {
 		w, field = *in.DaemonSet, kubernetesField+"envoyDaemonSet"
 		e.Differs(field, "becomes a Deployment, so not every node has a proxy; set dedicated.replicas")
 	}
+	e.dropVolumes(field, w, modules)
 	pod := w.Pod.PodTemplate
 	pod.Resources = w.Container.Resources
-	pod.Env = w.Container.Env
+	pod.Env = e.dropModuleEnv(field, w.Container.Env)
 	if w.Patch.Value != nil {
 		e.patchPod(field+".patch.value", w.Patch.Value, &pod)
 	}
