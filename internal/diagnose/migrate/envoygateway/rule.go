@@ -105,6 +105,9 @@ func (b *ruleBuilder) convertBackend(field string, ref *gatewayv1.BackendObjectR
 		if b.route.kind != b.v.Key.Kind && b.c.granted(b.v.Key, old) {
 			b.v.Grant(b.route.kind, namespace, old)
 		}
+		if b.route.isHTTP() && ref.Port != nil && b.c.granted(b.v.Key, old) {
+			b.c.keepPlaintext(old, *ref.Port)
+		}
 		return service{}
 	}
 	to := b.c.service(old)
