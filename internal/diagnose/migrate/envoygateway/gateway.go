@@ -27,6 +27,9 @@ type gateway struct {
 	parameters *configv1.GatewayParameters
 	parents    []*parent // The Gateway comes before its ListenerSets.
 	merged     bool      // Some ListenerSets replace other Gateways.
+
+	proxy        effective
+	patchedPorts []patchedPort
 }
 
 // parent is a Gateway or ListenerSet of the result.
@@ -114,6 +117,9 @@ func (c *converter) convertGateways() {
 	}
 	for _, g := range hosts {
 		g.allowMergedListeners()
+	}
+	for _, g := range c.gateways {
+		g.renamePorts()
 	}
 }
 

@@ -84,13 +84,15 @@ type servicePatch struct {
 		IPFamilyPolicy      *corev1.IPFamilyPolicy `json:"ipFamilyPolicy"`
 		IPFamilies          []corev1.IPFamily      `json:"ipFamilies"`
 		TrafficDistribution raw                    `json:"trafficDistribution" differs:"the Gateway's Service has no traffic distribution"`
-		Ports               []struct {
-			Name     string `json:"name"`
-			Port     int32  `json:"port"`
-			Protocol string `json:"protocol"`
-			NodePort raw    `json:"nodePort" differs:"the old Service keeps this port; move it to service.nodePorts when you delete the old Gateway"`
-		} `json:"ports"`
+		Ports               []patchedPort          `json:"ports"`
 	} `json:"spec"`
+}
+
+type patchedPort struct {
+	Name     string          `json:"name"`
+	Port     int32           `json:"port"`
+	Protocol corev1.Protocol `json:"protocol"`
+	NodePort raw             `json:"nodePort" differs:"the old Service keeps this port; move it to service.nodePorts when you delete the old Gateway"`
 }
 
 func ownProxyRef(g *gatewayv1.Gateway) *gatewayv1.LocalParametersReference {
@@ -137,6 +139,7 @@ func (c *converter) convertProxy(g *gateway, old *gatewayv1.Gateway) {
 	e, lookupErr := c.effectiveProxy(old)
 	spec, parseErr := parse[proxySpec](e)
 	e.share(g.parameters)
+	g.proxy = e
 
 	out := &g.parameters.Spec
 	out.Mode = new(configv1.GatewayModeDedicated)
@@ -189,5 +192,6 @@ func (g *gateway) convertService(e effective, spec proxySpec) error {
 		out.AllocateLoadBalancerNodePorts = settings.AllocateLoadBalancerNodePorts
 	}
 	g.parameters.Spec.Service = out
+	g.patchedPorts = settings.Ports
 	return nil
 }
