@@ -144,7 +144,7 @@ func (c *converter) convertProxy(g *gateway, old *gatewayv1.Gateway) {
 	out := &g.parameters.Spec
 	out.Mode = new(configv1.GatewayModeDedicated)
 	out.DrainSeconds = cmp.Or(e.seconds("spec.shutdown.drainTimeout", spec.Shutdown.DrainTimeout, bounds{0, 86400}), new(int32(60)))
-	out.Dedicated = g.dedicated(e, spec.Provider.Kubernetes, spec.Modules)
+	out.Dedicated = g.dedicated(e, spec, ownerLabels(old, spec.MergeGateways))
 	serviceErr := g.convertService(e, spec)
 	if err := cmp.Or(lookupErr, parseErr, serviceErr); err != nil {
 		g.Unsupported("", "%v; the new Service has the type ClusterIP, because the old one may admit only some clients", err)

@@ -3,14 +3,10 @@ package envoygateway
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"strings"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 )
@@ -69,26 +65,26 @@ type autoscaler struct {
 	Name        raw                        `json:"name" ignored:"Aether names the autoscaler after the Gateway and its class"`
 }
 
-func (g *gateway) dedicated(e effective, in kubernetesProvider, modules []moduleEntry) *configv1.DedicatedProxies {
+func (g *gateway) dedicated(e effective, spec proxySpec, owner labels.Set) *configv1.DedicatedProxies {
+	in := spec.Provider.Kubernetes
 	w, field := in.Deployment, kubernetesField+"envoyDeployment"
 	if in.DaemonSet != nil {
 		w, field = *in.DaemonSet, kubernetesField+"envoyDaemonSet"
 		e.Differs(field, "becomes a Deployment, so not every node has a proxy; set dedicated.replicas")
 	}
-	e.dropVolumes(field, w, modules)
+	e.dropVolumes(field, w, spec.Modules)
 	pod := w.Pod.PodTemplate
 	pod.Resources = w.Container.Resources
 	pod.Env = e.dropModuleEnv(field, w.Container.Env)
 	if w.Patch.Value != nil {
 		e.patchPod(field+".patch.value", w.Patch.Value, &pod)
 	}
-	for _, name := range []string{"app.kubernetes.io/", gatewayv1.GroupName + "/"} {
-		dropped := drop(pod.Labels, func(label string) bool { return strings.HasPrefix(label, name) })
-		if dropped != "" {
-			e.Differs(field, "the pods lack the labels %s, which Aether reserves", dropped)
-		}
+	selectors := g.podSelectors(e, field+".pod", owner, pod.Labels)
+	dropped := drop(pod.Labels, isReservedLabel)
+	if dropped != "" {
+		e.Differs(field, "the pods lack the labels %s, which Aether reserves", dropped)
 	}
-	g.selectOwnPods(&pod)
+	selectors.convert(&pod)
 	out := configv1.DedicatedProxies{PodTemplate: unlessZero(pod)}
 	if in.Autoscaler == nil {
 		out.Replicas = e.count(field+".replicas", w.Replicas, bounds{1, 1000})
@@ -128,27 +124,4 @@ func (s *source) autoscaling(in *autoscaler) *configv1.Autoscaling {
 		}
 	}
 	return out
-}
-
-// selectOwnPods makes the rules that spread Envoy Gateway's pods spread those of the new Gateway.
-func (g *gateway) selectOwnPods(pod *configv1.PodTemplate) {
-	isOldLabel := func(name string) bool { return strings.HasPrefix(name, group+"/") }
-	replace := func(selector *metav1.LabelSelector) {
-		if selector != nil && strings.Contains(metav1.FormatLabelSelector(selector), "envoy") {
-			*selector = metav1.LabelSelector{MatchLabels: map[string]string{gatewayv1.GatewayNameLabelKey: g.object.Name}}
-		}
-	}
-	for i, spread := range pod.TopologySpreadConstraints {
-		replace(spread.LabelSelector)
-		pod.TopologySpreadConstraints[i].MatchLabelKeys = slices.DeleteFunc(spread.MatchLabelKeys, isOldLabel)
-	}
-	if pod.Affinity == nil || pod.Affinity.PodAntiAffinity == nil {
-		return
-	}
-	for _, term := range pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
-		replace(term.LabelSelector)
-	}
-	for _, term := range pod.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution {
-		replace(term.PodAffinityTerm.LabelSelector)
-	}
 }
