@@ -61,7 +61,8 @@ func (b *authBuilder) convertExternal(in *externalAuth) {
 		out.Path = in.HTTP.PathOverride
 		out.RequestHeaders = headerNames[configv1.AuthHeaderName](b, field+".headersToExtAuth", in.HeadersToExtAuth)
 		out.IdentityHeaders = headerNames[configv1.AuthIdentityHeader](b, field+".http.headersToBackend", in.HTTP.HeadersToBackend)
-		b.Differs(field+".http", "a check always has Cookie and X-Forwarded-* headers, the service's cookies reach the client, and a client's own headersToBackend are removed")
+		b.Differs(field+".http", "a check always has Cookie and X-Forwarded-* headers, and the service's cookies reach the client")
+		b.reportRemovedHeaders(field+".http.headersToBackend", out.IdentityHeaders)
 	case in.GRPC != nil:
 		out.Protocol = configv1.ExternalAuthGRPC
 		out.BackendRef = b.endpoint(field+".grpc", *in.GRPC)
@@ -81,6 +82,19 @@ func (b *authBuilder) convertExternal(in *externalAuth) {
 		b.Differs(field+".failOpen", "requests get 503 while the service fails")
 	} else if in.StatusOnError != 503 {
 		b.Differs(field, "requests get 503 instead of %d while the service fails", cmp.Or(in.StatusOnError, 403))
+	}
+}
+
+// reportRemovedHeaders names the headers that a client can no longer send. Aether keeps Authorization for the service.
+func (b *authBuilder) reportRemovedHeaders(field string, headers []configv1.AuthIdentityHeader) {
+	var removed []string
+	for _, name := range headers {
+		if name != "authorization" {
+			removed = append(removed, string(name))
+		}
+	}
+	if len(removed) > 0 {
+		b.Differs(field, "a client's own values of %s are removed, even if the service sets none", strings.Join(removed, ", "))
 	}
 }
 

@@ -49,3 +49,20 @@ func TestRecomputeRoute(t *testing.T) {
 		})
 	}
 }
+
+func TestRemovedHeaders(t *testing.T) {
+	for name, c := range map[string]struct{ headers, removed string }{
+		"no headers":         {},
+		"only Authorization": {headers: "Authorization"},
+		"other headers":      {headers: "X-User, Authorization, X-Tier", removed: "x-user, x-tier"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := convert(t, shop+manifest("SecurityPolicy", "shop/s", onRoute+"extAuth: {http: {"+toApp+", headersToBackend: ["+c.headers+"]}}"))
+			_, rest, _ := strings.Cut(got, "a client's own ")
+			removed, _, _ := strings.Cut(strings.TrimPrefix(rest, "values of "), " are removed")
+			if removed != c.removed {
+				t.Errorf("want the removal of %q in:\n%s", c.removed, got)
+			}
+		})
+	}
+}
