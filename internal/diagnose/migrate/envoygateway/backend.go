@@ -102,8 +102,10 @@ func (c *converter) convertBackend(s *source) *service {
 		s.Unsupported("spec.tls", "Aether also verifies the name in the certificate; set sni")
 		return nil
 	}
+	secure := validation != nil || in.TLS.InsecureSkipVerify
+	http2 := slices.Contains(in.AppProtocols, group+"/h2c") && !slices.ContainsFunc(in.AppProtocols, isWebSocket)
 	// An appProtocol that requires TLS prevents plaintext if a policy is lost.
-	switch secure, http2 := validation != nil || in.TLS.InsecureSkipVerify, slices.Contains(in.AppProtocols, group+"/h2c"); {
+	switch {
 	case secure && http2:
 		port.AppProtocol = new("h2")
 	case secure:

@@ -9,6 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/slice"
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -56,7 +57,7 @@ func (b *authBuilder) convertExternal(in *externalAuth) {
 	switch {
 	case in.HTTP != nil:
 		out.Protocol = configv1.ExternalAuthHTTP
-		out.BackendRef = b.endpoint(field+".http", in.HTTP.backendCluster)
+		out.BackendRef = b.endpoint(field+".http", in.HTTP.backendCluster, envoy.HTTP1)
 		out.PathPrefix = in.HTTP.Path
 		out.Path = in.HTTP.PathOverride
 		out.RequestHeaders = headerNames[configv1.AuthHeaderName](b, field+".headersToExtAuth", in.HeadersToExtAuth)
@@ -65,7 +66,7 @@ func (b *authBuilder) convertExternal(in *externalAuth) {
 		b.reportRemovedHeaders(field+".http.headersToBackend", out.IdentityHeaders)
 	case in.GRPC != nil:
 		out.Protocol = configv1.ExternalAuthGRPC
-		out.BackendRef = b.endpoint(field+".grpc", *in.GRPC)
+		out.BackendRef = b.endpoint(field+".grpc", *in.GRPC, envoy.HTTP2)
 		out.ContextExtensions = map[string]configv1.ContextExtension{}
 		for _, extension := range in.ContextExtensions {
 			out.ContextExtensions[extension.Name] = extension.Value
@@ -133,7 +134,7 @@ func headerNames[T ~string](b *authBuilder, field string, names []string) (out [
 }
 
 // endpoint returns the Service for a call. Without one, proxies connect to the host of the call's URL.
-func (b *authBuilder) endpoint(field string, in backendCluster) (out gatewayv1.BackendObjectReference) {
+func (b *authBuilder) endpoint(field string, in backendCluster, least envoy.Protocol) (out gatewayv1.BackendObjectReference) {
 	refs := in.BackendRefs
 	if len(refs) == 0 && in.BackendRef != nil {
 		refs = []clusterRef{*in.BackendRef}
@@ -155,6 +156,7 @@ func (b *authBuilder) endpoint(field string, in backendCluster) (out gatewayv1.B
 		b.fail(field, "%s is missing, cannot be converted, or skips the verification of TLS", old)
 		return out
 	}
+	b.c.compareProtocols(b.Subject, field, backendCall{to: old, port: ref.Port, grpc: least == envoy.HTTP2})
 	if to.external {
 		b.allowExternalNames(field)
 	}

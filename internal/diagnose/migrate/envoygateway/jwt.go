@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy"
 )
 
 type jwtAuth struct {
@@ -96,7 +97,7 @@ func (b *authBuilder) provider(field string, in jwtProvider) configv1.JWTProvide
 	}
 	switch {
 	case in.RemoteJWKS != nil:
-		out.Keys.Remote = &configv1.AuthEndpoint{URL: in.RemoteJWKS.URI, BackendRef: b.endpoint(field+".remoteJWKS", in.RemoteJWKS.backendCluster)}
+		out.Keys.Remote = &configv1.AuthEndpoint{URL: in.RemoteJWKS.URI, BackendRef: b.endpoint(field+".remoteJWKS", in.RemoteJWKS.backendCluster, envoy.HTTP1)}
 	case in.LocalJWKS == nil:
 		b.fail(field, "has neither remoteJWKS nor localJWKS")
 	case in.LocalJWKS.ValueRef == nil:

@@ -9,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -60,7 +61,7 @@ func (b *authBuilder) convertOIDC(in *oidcAuth) {
 		PreserveAuthorization: !in.ForwardAccessToken && !in.PassThroughAuthHeader,
 	}
 	b.out.OIDC = out
-	out.BackendRef = b.endpoint("spec.oidc.provider", in.Provider.backendCluster)
+	out.BackendRef = b.endpoint("spec.oidc.provider", in.Provider.backendCluster, envoy.HTTP1)
 	if in.Provider.TokenEndpoint != "" {
 		out.TokenEndpoint = configv1.AuthEndpoint{URL: in.Provider.TokenEndpoint, BackendRef: out.BackendRef}
 	}

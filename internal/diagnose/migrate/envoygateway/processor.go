@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -72,7 +73,7 @@ func (b *authBuilder) convertProcessor(in extProc) *configv1.Processor {
 		b.Differs(processorField, "a rule that only redirects to HTTPS skips the service")
 	}
 	out := &configv1.Processor{FailOpen: in.FailOpen}
-	out.BackendRef = b.endpoint(processorField, in.backendCluster)
+	out.BackendRef = b.endpoint(processorField, in.backendCluster, envoy.HTTP2)
 	out.Request = b.convertMode("request", in.Mode.Request)
 	out.Response = b.convertMode("response", in.Mode.Response)
 	out.TimeoutMilliseconds = cmp.Or(b.milliseconds(processorField+".messageTimeout", in.MessageTimeout, bounds{1, 60000}), new(defaultMessageTimeout))

@@ -101,12 +101,14 @@ func (b *ruleBuilder) convertBackends() {
 func (b *ruleBuilder) convertBackend(field string, ref *gatewayv1.BackendObjectReference) service {
 	namespace := b.v.Key.Namespace
 	old := key.Resolve(namespace, ref.Namespace, ref.Name).Object(object.Kind(ptr.Deref(ref.Kind, "Service")))
+	call := backendCall{to: old, port: ref.Port, grpc: b.route.isHTTP() && b.http == nil}
 	if old.Kind == object.Service {
 		if b.route.kind != b.v.Key.Kind && b.c.granted(b.v.Key, old) {
 			b.v.Grant(b.route.kind, namespace, old)
 		}
 		if b.route.isHTTP() && ref.Port != nil && b.c.granted(b.v.Key, old) {
 			b.c.keepPlaintext(old, *ref.Port)
+			b.c.compareProtocols(b.v.Subject, field, call)
 		}
 		return service{}
 	}
@@ -115,6 +117,7 @@ func (b *ruleBuilder) convertBackend(field string, ref *gatewayv1.BackendObjectR
 		b.v.Unsupported(field, "%s is not in the input, lacks a ReferenceGrant or cannot be converted, so its requests fail", old)
 		return service{}
 	}
+	b.c.compareProtocols(b.v.Subject, field, call)
 	*ref = to.ref(namespace)
 	b.v.Grant(b.route.kind, namespace, to.name.Object(object.Service))
 	if to.external {
