@@ -160,3 +160,33 @@ func TestSecondRunPrintsTheSameObjects(t *testing.T) {
 		t.Errorf("got:\n%s\nwant:\n%s", second, first)
 	}
 }
+
+func TestServerWithoutPods(t *testing.T) {
+	shop := fmt.Sprintf(installation, "", "")
+	namespace, _, _ := strings.Cut(shop, "---")
+	server := func(label, rest string) string {
+		return manifest("Server", "later", "podSelector: {matchLabels: {"+label+"}}, port: admin"+rest)
+	}
+	for name, c := range map[string]struct{ input, verdict string }{
+		"other workloads":             {shop + server("app: later", ""), "different"},
+		"an authorization":            {shop + server("app: later", "") + authorize("Server", "later", ""), "different"},
+		"no workloads":                {namespace + server("app: later", ""), "unsupported"},
+		"workloads of another tenant": {strings.ReplaceAll(shop, "shop", "other") + server("app: later", ""), "unsupported"},
+		"a pod without the port":      {shop + server("app: cart", ""), "unsupported"},
+		"an injected label":           {shop + server("linkerd.io/proxy-deployment: cart", ""), "unsupported"},
+		"a label of a replica":        {shop + server("statefulset.kubernetes.io/pod-name: db-0", ""), "unsupported"},
+		"an invalid selector":         {shop + server("app: '?'", ""), "unsupported"},
+		"an unknown field":            {shop + server("app: later", ", other: 1"), "unsupported"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := migratetest.Run(t, foreign.Linkerd, Convert, c.input)
+			output := string(must.Get(result.YAML())(t))
+			if !strings.Contains(output, "Server/shop/later: "+c.verdict) || (result.Errors() > 0) != (c.verdict == "unsupported") {
+				t.Errorf("want the verdict %s in:\n%s", c.verdict, output)
+			}
+			if strings.Count(output, "action: Deny") != 1 || strings.Contains(output, "action: Allow") {
+				t.Errorf("want one denial in:\n%s", output)
+			}
+		})
+	}
+}

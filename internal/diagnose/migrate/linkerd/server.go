@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"reflect"
+	"regexp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -13,6 +14,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/internal/routing/podpolicy"
 )
 
 type serverSpec struct {
@@ -29,6 +31,7 @@ type server struct {
 	serverSpec
 	pods   []*pod
 	port   int32 // The port is 0 if the Server is not converted.
+	unused bool  // It names its port, and selects no workload of its namespace.
 	routes []*route
 	grants []grant
 }
@@ -47,9 +50,23 @@ func (c *converter) readServers() {
 			s.Close("spec.podSelector", "is required")
 		default:
 			s.pods = c.selectPods(s.Key.Namespace, *s.PodSelector)
+			s.unused = c.isUnused(s)
 			s.resolvePort()
 		}
 	}
+}
+
+// runtimeLabel matches the labels that Linkerd or Kubernetes adds to a pod, and that its template therefore lacks.
+var runtimeLabel = regexp.MustCompile(`linkerd\.io/(control-plane-ns|workload-ns|proxy-)|(statefulset|apps|batch|topology)\.kubernetes\.io/|pod-template-|controller-(uid|revision-hash)|job-name`)
+
+// isUnused reports whether the input shows that a Server with a named port selects no pod.
+func (c *converter) isUnused(s *server) bool {
+	if s.Port.StrVal == "" || len(s.pods) > 0 {
+		return false
+	}
+	selector := podpolicy.Compile(migrate.DenyCalls(s.Key.Namespace, *s.PodSelector), "", "").Selector
+	hasWorkloads := slices.ContainsFunc(c.pods, func(p *pod) bool { return p.Key.Namespace == s.Key.Namespace })
+	return hasWorkloads && selector != nil && !runtimeLabel.MatchString(selector.String())
 }
 
 // resolvePort sets the port's number, and the denial for the case that the Server cannot be converted.
@@ -65,6 +82,7 @@ func (s *server) resolvePort() {
 		return s.Port.StrVal != "" && slices.Contains(p.ports, numbers[0]) && p.namedPorts[s.Port.StrVal] == nil
 	}
 	switch {
+	case s.unused:
 	case len(numbers) == 0:
 		s.Close("spec.port", "no selected pod in the input has a port named %q; add the workload, or use the number", s.Port.StrVal)
 	case len(numbers) > 1 || slices.ContainsFunc(s.pods, usesOtherName):
@@ -78,7 +96,21 @@ func (s *server) selectsAny(pods []*pod) bool {
 	return slices.ContainsFunc(s.pods, func(p *pod) bool { return slices.Contains(pods, p) })
 }
 
+// denyLaterPods protects the pods that an unused Server may select later, for which the number of its port is unknown.
+func (s *server) denyLaterPods() {
+	policy := migrate.DenyCalls(s.Key.Namespace, *s.PodSelector)
+	s.Add(object.AccessPolicy, key.NameOf(s.Key), policy)
+	s.Differs("spec.port", "no pod in the input is selected, so port %q has no number and the policy denies all calls to later pods; if such a pod exists or is planned, add its workload and convert again", s.Port.StrVal)
+	for _, g := range s.grants {
+		g.Differs("", "allows no calls to later pods of %s, which selects no pod in the input", s.Key)
+	}
+}
+
 func (c *converter) convertServer(s *server) {
+	if s.unused {
+		s.denyLaterPods()
+		return
+	}
 	if s.port == 0 {
 		return
 	}
