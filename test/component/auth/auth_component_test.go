@@ -69,6 +69,12 @@ func testRequiredClaims(t *testing.T, r *rig) {
 		"a scope":                {`{claim: scope, values: [write]}`, claims{"scope": "read write"}, 200},
 		"a boolean":              {`{claim: verified, values: ["true"]}`, claims{"verified": true}, 200},
 		"the other boolean":      {`{claim: verified, values: ["true"]}`, claims{"verified": false}, 403},
+		"a literal asterisk":     {`{claim: team, values: ["r*"]}`, claims{"team": "red"}, 403},
+		"a suffix in a list":     {`{claim: mail, values: ["*@a.test"], match: Text}`, claims{"mail": []string{"b@b.test", "a@a.test"}}, 200},
+		"an empty text":          {`{claim: team, values: ["*"], match: Text}`, claims{"team": ""}, 403},
+		"a boolean is no text":   {`{claim: verified, values: ["true"], match: Text}`, claims{"verified": true}, 403},
+		"a scope as one text":    {`{claim: scope, values: [write], match: Text}`, claims{"scope": "read write"}, 403},
+		"the prefix of a word":   {`{claim: may, values: ["wr*"], match: Words}`, claims{"may": "read write"}, 200},
 		"a nested list":          {`{claim: /realm/a~1b, values: [admin]}`, claims{"realm": claims{"a/b": []string{"user", "admin"}}}, 200},
 		"a name that is a URL":   {`{claim: "https://example.com/role", values: [admin]}`, claims{"https://example.com/role": "admin"}, 200},
 	} {

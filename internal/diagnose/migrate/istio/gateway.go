@@ -55,7 +55,7 @@ func (g *gateway) attach(p *policy) {
 	g.policies = append(g.policies, p)
 	g.joinHeaders(p)
 	if slices.ContainsFunc(p.tokens, jwtRule.readsQuery) {
-		p.Differs("spec.jwtRules", "on a Gateway, a token in the query authenticates nobody, and such a request needs a bearer token too")
+		p.Differs("spec.jwtRules", "on a Gateway, a token in the query is not verified, and such a request needs a bearer token too")
 	}
 	p.Fallback(migrate.DenyRequests(g.Namespace, target(object.Gateway, g.Name, "")))
 }

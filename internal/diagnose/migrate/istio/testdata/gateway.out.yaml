@@ -82,7 +82,7 @@ spec:
 
 # RequestAuthentication/office/staff: different
 # warning: RequestAuthentication/office/staff: spec.jwtRules[0]: the application also receives the token
-# warning: RequestAuthentication/office/staff: spec.jwtRules: on a Gateway, a token in the query authenticates nobody, and such a request needs a bearer token too
+# warning: RequestAuthentication/office/staff: spec.jwtRules: on a Gateway, a token in the query is not verified, and such a request needs a bearer token too
 # warning: RequestAuthentication/office/staff: a request without a route gets 404, and one without a required token 401
 
 ---
