@@ -167,7 +167,7 @@ func TestDeniedCallersOfAWaypointAreReported(t *testing.T) {
 	}
 }
 
-func TestPodsWithoutAProxyGetNoTokenCheck(t *testing.T) {
+func TestWorkloadsWithoutAProxyGetNoTokenCheck(t *testing.T) {
 	in := installation{issuers: []requestAuthentication{{workload{namespace: "shop"}, firstIssuer, false}}}
 	out := convert(t, in.manifests()+"---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: none}}}\n")
 	if strings.Contains(out.text, "kind: AccessPolicy") || out.verdict == analyze.Unsupported {
