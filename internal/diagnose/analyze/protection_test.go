@@ -245,3 +245,12 @@ func TestAConvertedPolicyDoesNotWaitWithoutItsOriginal(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlySidecarsLoseATokenCheck(t *testing.T) {
+	tokens := document(istioSecurity, "RequestAuthentication", "p", "jwtRules: [{issuer: a}]") +
+		"---\n{apiVersion: v1, kind: Namespace, metadata: {name: default, labels: {aether.io/managed: 'true', istio.io/dataplane-mode: none}}}\n"
+	for own, lost := range map[string]string{"": "", "istio.io/rev: stable": "token", "istio.io/rev: stable, sidecar.istio.io/inject: 'false'": ""} {
+		pod := "---\n{apiVersion: v1, kind: Pod, metadata: {name: web, labels: {" + own + "}}, spec: {containers: [{name: a, ports: [{containerPort: 80}]}]}}\n"
+		expectLoss(t, run(t, config(code.Anywhere), tokens+pod), lost)
+	}
+}

@@ -94,8 +94,8 @@ var opaqueProtocol = regexp.MustCompile(`(?i)^(tcp|tls|https|udp|mongo|mysql|red
 
 // verifiesTokens reports whether a RequestAuthentication has an effect on a pod that it selects.
 func (f *finder) verifiesTokens(p istioPolicy, pod Pod) bool {
-	set := labels.Merge(f.namespaceLabels(pod.Namespace), pod.Labels)
-	hasSidecar := set["istio.io/dataplane-mode"] == "" || set["sidecar.istio.io/inject"] == "true" || set["istio-injection"] == "enabled"
+	namespace := f.namespaceLabels(pod.Namespace)
+	hasSidecar := labels.Merge(namespace, pod.Labels)["istio.io/dataplane-mode"] == "" || foreign.RequestsSidecar(namespace, pod.Labels)
 	services := f.servicesOf(pod)
 	mayServeHTTP := slices.ContainsFunc(services, func(s *corev1.Service) bool {
 		return slices.ContainsFunc(s.Spec.Ports, func(port corev1.ServicePort) bool {

@@ -174,3 +174,17 @@ func TestWorkloadsWithoutAProxyGetNoTokenCheck(t *testing.T) {
 		t.Errorf("Istio verifies no token there:\n%s", out.text)
 	}
 }
+
+func TestARevisionKeepsTheTokenCheckOfItsSidecars(t *testing.T) {
+	in := installation{issuers: []requestAuthentication{{workload{namespace: "shop"}, firstIssuer, false}}}
+	for _, mode := range []string{"none", "ambient"} {
+		out := convert(t, in.manifests()+"---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {istio.io/rev: stable, istio.io/dataplane-mode: "+mode+"}}}\n")
+		allows := enforce(out.objects, cart)
+		c := call{namespace: "web", account: "front", port: 8080, method: "GET", path: "/"}
+		withoutToken := allows(c)
+		c.place, c.token = inHeader, "forged"
+		if !withoutToken || allows(c) {
+			t.Errorf("mode %s: want only the forged token denied:\n%s", mode, out.text)
+		}
+	}
+}

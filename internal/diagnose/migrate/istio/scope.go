@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -132,7 +133,7 @@ func (c *converter) dataplaneModes(s scope) (modes []string) {
 	for _, p := range orZero(s.pods) {
 		pod := cmp.Or(p, &corev1.Pod{}).Labels
 		mode := cmp.Or(pod[dataplaneLabel], own[dataplaneLabel])
-		if pod[injectLabel] == "true" || own["istio-injection"] == "enabled" {
+		if foreign.RequestsSidecar(own, pod) {
 			mode = ""
 		}
 		modes = append(modes, mode)
