@@ -20,7 +20,7 @@ import (
 type answer struct {
 	allowed  bool
 	decision *auth.Decision // of an authentication
-	claims   *claims        // of the verified token
+	claims   *claims        // It is nil unless a token was verified.
 	identity http.Header    // from an authorization service, for the backend
 	removed  []string       // the request headers that the backend must not get
 	header   http.Header    // for the client, also if the request is allowed
