@@ -77,6 +77,9 @@ func undelivered(list []*detail) (failed []*detail) {
 			opened[d.Endpoint.Address] = append(opened[d.Endpoint.Address], d)
 		}
 	}
+	for _, calls := range opened { // A call with the unknown port 0 matches every failure, so it must come last.
+		slices.SortStableFunc(calls, func(a, b *detail) int { return cmp.Compare(b.Endpoint.Port, a.Endpoint.Port) })
+	}
 	for _, in := range list {
 		if in.Kind != inspect.Undelivered {
 			continue
