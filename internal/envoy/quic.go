@@ -46,11 +46,14 @@ func (q QUICListener) Resource() (*resource.Resource, error) {
 		Address:                       wire.SocketAddress(q.Address, q.Port),
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
 		EnableReusePort:               wrapperspb.Bool(true), // Envoy needs a socket for each worker
-		UdpListenerConfig: &listenerv3.UdpListenerConfig{QuicOptions: &listenerv3.QuicProtocolOptions{
-			QuicProtocolOptions:    q.Chains[0].HTTP.QUICOptions(), // the chains of a Gateway have the same settings
-			IdleTimeout:            durationpb.New(quicIdleTimeout),
-			CryptoHandshakeTimeout: durationpb.New(handshakeTimeout),
-		}},
+		UdpListenerConfig: &listenerv3.UdpListenerConfig{
+			DownstreamSocketConfig: splittingSocket(),
+			QuicOptions: &listenerv3.QuicProtocolOptions{
+				QuicProtocolOptions:    q.Chains[0].HTTP.QUICOptions(), // the chains of a Gateway have the same settings
+				IdleTimeout:            durationpb.New(quicIdleTimeout),
+				CryptoHandshakeTimeout: durationpb.New(handshakeTimeout),
+			},
+		},
 	}
 	m.GetAddress().GetSocketAddress().Protocol = corev3.SocketAddress_UDP
 	var packer wire.Packer

@@ -41,7 +41,7 @@ const (
 	// Each session takes an ephemeral port, of which Linux has about 28,000 by default.
 	defaultUDPSessions = 16384
 	udpIdleTimeout     = 30 * time.Second // as in Linux's connection tracking
-	maxDatagram        = 9000             // bytes; Envoy's default of 1500 would drop large DNS responses
+	maxDatagram        = 9000             // bytes from a backend; Envoy's default of 1500 would drop large DNS responses
 )
 
 // Validate returns an *InvalidError if Envoy would reject the listener.
@@ -91,11 +91,17 @@ func (l UDPListener) listener() (*listenerv3.Listener, error) {
 	return &listenerv3.Listener{
 		Name: l.Name, Address: address,
 		EnableReusePort:   wrapperspb.Bool(true), // Envoy requires it to keep a session on one worker
-		UdpListenerConfig: &listenerv3.UdpListenerConfig{DownstreamSocketConfig: socket},
+		UdpListenerConfig: &listenerv3.UdpListenerConfig{DownstreamSocketConfig: splittingSocket()},
 		ListenerFilters: []*listenerv3.ListenerFilter{{
 			Name: "envoy.filters.udp_listener.udp_proxy", ConfigType: &listenerv3.ListenerFilter_TypedConfig{TypedConfig: proxy},
 		}},
 	}, p.Err()
+}
+
+// splittingSocket configures the socket of a listener. Envoy always lets the kernel join the datagrams of one sender
+// there (UDP_GRO), but splits them again only with this setting. Otherwise it forwards them as one, or drops them.
+func splittingSocket() *corev3.UdpSocketConfig {
+	return &corev3.UdpSocketConfig{PreferGro: wrapperspb.Bool(true)}
 }
 
 func (l UDPListener) cluster() *clusterv3.Cluster {

@@ -90,6 +90,7 @@ func (r rig) testUDP(t *testing.T) {
 	if large := strings.Repeat("x", 8000); !strings.HasSuffix(held.ask(large, timeout), large) {
 		t.Error("a datagram of 8000 bytes was not forwarded")
 	}
+	checkBatches(t, openSession(t, port))
 
 	// The Service "stream" has no UDP port, so its share is dropped.
 	r.apply(t, "udp-route", route("UDPRoute", "udp", "udp/udp", "one=1", "pair=2", "stream=1"))
