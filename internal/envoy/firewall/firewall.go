@@ -22,7 +22,13 @@ import (
 const (
 	SettingsKey = "aether-firewall"
 	ProtocolKey = "aether-protocol"
+	// BacklogKey has the number of bytes of the body that arrived while earlier filters paused the request. Envoy
+	// sends them in one message.
+	BacklogKey = "aether-backlog"
 )
+
+// StreamWindow is the number of bytes that Envoy may send ahead of the server's reads on one stream.
+const StreamWindow = 64 << 10
 
 // MaxBodyLimit is the largest [Settings.BodyLimit].
 const MaxBodyLimit = 1 << 20
@@ -87,7 +93,9 @@ func (s Settings) Chain() (stage.Chain, error) {
 	chain, err := stage.New(stage.Firewall, &processv3.ExternalProcessor{
 		GrpcService: &corev3.GrpcService{
 			TargetSpecifier: &corev3.GrpcService_EnvoyGrpc_{EnvoyGrpc: &corev3.GrpcService_EnvoyGrpc{ClusterName: wire.AuthCluster}},
-			InitialMetadata: []*corev3.HeaderValue{{Key: SettingsKey, Value: string(encoded)}, {Key: ProtocolKey, Value: "%PROTOCOL%"}},
+			InitialMetadata: []*corev3.HeaderValue{
+				{Key: SettingsKey, Value: string(encoded)}, {Key: ProtocolKey, Value: "%PROTOCOL%"}, {Key: BacklogKey, Value: "%BYTES_RECEIVED%"},
+			},
 		},
 		FailureModeAllow: !s.Enforce, StatusOnError: &typev3.HttpStatus{Code: typev3.StatusCode_ServiceUnavailable},
 		MessageTimeout: durationpb.New(timeout), RouteCacheAction: processv3.ExternalProcessor_RETAIN,

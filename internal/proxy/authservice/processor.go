@@ -7,9 +7,11 @@ import (
 	"aether.io/aether/internal/envoy/firewall"
 )
 
-// maxMessage exceeds the largest buffer of a request in Envoy. The part of a body that arrives during authentication
-// reaches the firewall in one message.
+// maxMessage limits the part of a body that arrives during authentication, which reaches the firewall in one message.
 const maxMessage = 65 << 20
+
+// connectionWindow holds no memory, because gRPC renews it as soon as data arrives.
+const connectionWindow = 4 << 20
 
 // processors lets two external processors share the socket. Without a firewall, its streams fail as invalid limits.
 type processors struct {

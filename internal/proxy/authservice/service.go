@@ -29,6 +29,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"aether.io/aether/internal/envoy/auth"
+	"aether.io/aether/internal/envoy/firewall"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/unixsocket"
@@ -113,6 +114,7 @@ func serve(ctx context.Context, path string, register func(*grpc.Server)) (err e
 	}
 	defer func() { err = errors.Join(err, socket.Release()) }()
 	server := grpc.NewServer(grpc.MaxRecvMsgSize(maxMessage),
+		grpc.StaticStreamWindowSize(firewall.StreamWindow), grpc.StaticConnWindowSize(connectionWindow),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Nanosecond, PermitWithoutStream: true}))
 	register(server)
 	defer context.AfterFunc(ctx, server.Stop)()

@@ -97,11 +97,11 @@ func (t *ticket) release() {
 	}
 }
 
-// wait reserves a worker until the caller calls done. It returns errOverloaded after the timeout.
-func (t *ticket) wait(ctx context.Context, timeout time.Duration) (done func(), err error) {
+// wait reserves a worker for a request of the given size, until the caller calls done. It returns errOverloaded after
+// the timeout.
+func (t *ticket) wait(ctx context.Context, size int, timeout time.Duration) (done func(), err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errOverloaded)
 	defer cancel()
-	size := t.used - requestOverhead
 	next, workers := t.share.next.forSize(size), t.queue.workers.forSize(size)
 	select {
 	case next <- struct{}{}:

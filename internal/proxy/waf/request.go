@@ -69,7 +69,7 @@ func (r *request) isGRPC() bool {
 
 // readBody receives the body up to the limit, and charges it to the ticket. It skips upgrades and gRPC calls, whose
 // clients may wait for a response before they send more.
-func (r *request) readBody(stream processv3.ExternalProcessor_ProcessServer, t *ticket, timeout time.Duration) error {
+func (r *request) readBody(stream *bodyStream, t *ticket, timeout time.Duration) error {
 	if !r.incomplete || r.BodyLimit == 0 || r.isUpgrade() || r.isGRPC() {
 		return nil
 	}
@@ -101,8 +101,8 @@ func (r *request) readBody(stream processv3.ExternalProcessor_ProcessServer, t *
 	return nil
 }
 
-func (r *request) nextChunk(ctx context.Context, stream processv3.ExternalProcessor_ProcessServer) (*processv3.HttpBody, error) {
-	message, err := receive(ctx, stream)
+func (r *request) nextChunk(ctx context.Context, stream *bodyStream) (*processv3.HttpBody, error) {
+	message, err := stream.receive(ctx)
 	chunk := message.GetRequestBody()
 	empty := err == nil && len(chunk.GetBody()) == 0
 	if empty && !r.mayClose {
@@ -114,7 +114,7 @@ func (r *request) nextChunk(ctx context.Context, stream processv3.ExternalProces
 
 // handBack prepares the end of an allowed request's stream. Envoy then forwards the chunks that have no answer, but
 // only if they hold data. It would lose the end of an empty body, which HTTP/3 sends with every GET.
-func (r *request) handBack(stream processv3.ExternalProcessor_ProcessServer) error {
+func (r *request) handBack(stream *bodyStream) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), time.Second)
 	defer cancel()
 	for !r.mayClose {
@@ -127,21 +127,4 @@ func (r *request) handBack(stream processv3.ExternalProcessor_ProcessServer) err
 		}
 	}
 	return nil
-}
-
-// receive returns the next message, unless ctx ends first. Its goroutine ends with the stream at the latest.
-func receive(ctx context.Context, stream processv3.ExternalProcessor_ProcessServer) (*processv3.ProcessingRequest, error) {
-	var message *processv3.ProcessingRequest
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		message, err = stream.Recv()
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return message, err
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
 }

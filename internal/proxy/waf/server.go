@@ -12,12 +12,14 @@ import (
 	"log/slog"
 	"net/http"
 	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	processv3 "github.com/envoyproxy/go-control-plane/envoy/service/ext_proc/v3"
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -45,8 +47,9 @@ type Config struct {
 
 // Server implements Envoy's external processing service. Use New.
 type Server struct {
-	rules func() (ruleSet, error)
-	queue *queue
+	rules    func() (ruleSet, error)
+	queue    *queue
+	backlogs *semaphore.Weighted
 
 	log                        *slog.Logger
 	logLimit                   rate.Sometimes
@@ -56,7 +59,7 @@ type Server struct {
 // New returns a Server. The first request loads the rules.
 func New(c Config) (*Server, error) {
 	s := &Server{
-		rules: sync.OnceValues(loadRules), queue: newQueue(runtime.GOMAXPROCS(0)),
+		rules: sync.OnceValues(loadRules), queue: newQueue(runtime.GOMAXPROCS(0)), backlogs: semaphore.NewWeighted(backlogBudget),
 		log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)), logLimit: rate.Sometimes{Interval: logInterval},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aether_firewall_requests_total",
@@ -91,12 +94,17 @@ func (s *Server) Process(stream processv3.ExternalProcessor_ProcessServer) error
 	if err != nil {
 		return s.fail(fmt.Errorf("read the settings: %w", err))
 	}
+	backlog, err := strconv.ParseInt(value(firewall.BacklogKey), 10, 64)
+	if err != nil {
+		return s.fail(fmt.Errorf("read the size of the backlog: %w", err))
+	}
+	body := &bodyStream{ExternalProcessor_ProcessServer: stream, backlogs: s.backlogs, backlog: backlog}
 	first, err := stream.Recv()
 	if err != nil {
 		return err
 	}
 	r := newRequest(settings, value(firewall.ProtocolKey), first.GetRequestHeaders())
-	v, err := s.inspect(stream, r, proto.Size(first))
+	v, err := s.inspect(body, r, proto.Size(first))
 	switch {
 	case errors.Is(err, errOverloaded) && r.Enforce:
 		v = verdict{result: firewall.Overloaded, status: http.StatusServiceUnavailable}
@@ -115,18 +123,22 @@ func (s *Server) Process(stream processv3.ExternalProcessor_ProcessServer) error
 	if err != nil || v.status != 0 {
 		return err
 	}
-	return r.handBack(stream)
+	return r.handBack(body)
 }
 
 // inspect reads the body and runs the rules, within the share of the request's namespace.
-func (s *Server) inspect(stream processv3.ExternalProcessor_ProcessServer, r *request, headerBytes int) (verdict, error) {
+func (s *Server) inspect(stream *bodyStream, r *request, headerBytes int) (verdict, error) {
 	bodyWait, workerWait := auditBodyWait, auditWorkerWait
 	if r.Enforce {
 		bodyWait, workerWait = enforceBodyWait, enforceWorkerWait
 	}
 	t := &ticket{queue: s.queue, namespace: r.Namespace}
 	defer t.release()
-	err := t.charge(requestOverhead + headerBytes)
+	held := requestOverhead + headerBytes
+	if r.incomplete {
+		held += firewall.StreamWindow
+	}
+	err := t.charge(held)
 	if err != nil {
 		return verdict{}, err
 	}
@@ -138,7 +150,7 @@ func (s *Server) inspect(stream processv3.ExternalProcessor_ProcessServer, r *re
 	if err != nil {
 		return verdict{}, s.fail(err)
 	}
-	done, err := t.wait(stream.Context(), workerWait)
+	done, err := t.wait(stream.Context(), headerBytes+len(r.body), workerWait)
 	if err != nil {
 		return verdict{}, err
 	}

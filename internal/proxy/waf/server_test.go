@@ -54,7 +54,7 @@ func post(t *testing.T, s *Server, settings, contentType, body string) string {
 		headers.Headers = append(headers.Headers, &corev3.HeaderValue{Key: name, RawValue: []byte(value)})
 	}
 	body, stalls := strings.CutSuffix(body, "...")
-	ctx := metadata.NewIncomingContext(t.Context(), metadata.Pairs(
+	ctx := metadata.NewIncomingContext(t.Context(), metadata.Pairs(firewall.BacklogKey, fmt.Sprint(len(body)),
 		firewall.ProtocolKey, "HTTP/1.1", firewall.SettingsKey, `{"namespace":"shop","enforce":true,"paranoiaLevel":1,"bodyLimit":32`+settings+"}"))
 	stream := &envoyStream{context: func() context.Context { return ctx }, messages: []*processv3.ProcessingRequest{
 		{Request: &processv3.ProcessingRequest_RequestHeaders{RequestHeaders: &processv3.HttpHeaders{Headers: headers}}},
@@ -132,7 +132,7 @@ func TestOverload(t *testing.T) {
 		}
 		large := &ticket{queue: s.queue, namespace: "shop"}
 		must.NoError(t, large.charge(memoryBudget/2))
-		must.Get(large.wait(t.Context(), time.Second))(t)
+		must.Get(large.wait(t.Context(), memoryBudget/2, time.Second))(t)
 		expect("", "503 overloaded", 0)
 		expect(audit, "0 overloaded", 0)
 		expect(`,"namespace":"blog"`, "0 allowed", 0)
@@ -141,6 +141,24 @@ func TestOverload(t *testing.T) {
 		s.queue.workers.small <- struct{}{}
 		expect("", "503 overloaded", enforceWorkerWait)
 		expect(audit, "0 overloaded", auditWorkerWait)
+	})
+}
+
+func TestOnlyLargeBacklogsWaitForEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		large := `{"a":"` + strings.Repeat("x", firewall.StreamWindow) + `"}`
+		expect := func(body, want string) {
+			t.Helper()
+			got := post(t, s, "", jsonType, body)
+			if got != want {
+				t.Errorf("%d bytes: got %q, want %q", len(body), got, want)
+			}
+		}
+		expect(large, "0 partial")
+		must.NoError(t, s.backlogs.Acquire(t.Context(), backlogBudget))
+		expect("{}", "0 allowed")
+		expect(large, "408 denied")
 	})
 }
 
@@ -154,7 +172,7 @@ func TestNamespacesTakeTurns(t *testing.T) {
 			own := &ticket{queue: q, namespace: namespace}
 			must.NoError(t, own.charge(requestOverhead))
 			waiting.Go(func() {
-				done := must.OrPanic(own.wait(t.Context(), time.Second))
+				done := must.OrPanic(own.wait(t.Context(), 0, time.Second))
 				order = append(order, namespace)
 				done()
 			})

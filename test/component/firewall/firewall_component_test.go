@@ -23,7 +23,7 @@ import (
 func TestFirewall(t *testing.T) {
 	r := newRig(t, map[string]string{
 		"audit": "mode: Audit", "exempt": "mode: Disabled", "search": "mode: Enforce, excludedRules: [{id: 942000, through: 942999}]",
-		"strict": "mode: Enforce, bodyLimitKiB: 1, largerBodies: Reject", "buffered": "mode: Audit",
+		"strict": "mode: Enforce, bodyLimitKiB: 1, largerBodies: Reject", "buffered": "mode: Audit", "gated": "mode: Enforce, bodyLimitKiB: 1",
 	})
 	h1, h2, h3 := &http.Transport{}, &http.Transport{TLSClientConfig: r.tls.Clone(), ForceAttemptHTTP2: true}, &http3.Transport{TLSClientConfig: r.tls}
 	defer h1.CloseIdleConnections()
@@ -31,9 +31,11 @@ func TestFirewall(t *testing.T) {
 	defer h3.Close()
 	t.Run("HTTP1", func(t *testing.T) { r.checkDecisions(t, h1, "http://"+r.plain, 4<<20) })
 	t.Run("HTTP2", func(t *testing.T) { r.checkDecisions(t, h2, "https://"+r.secure, 4<<20) })
-	t.Run("HTTP3", func(t *testing.T) { r.checkDecisions(t, h3, "https://"+r.secure, 140<<10) })
+	t.Run("HTTP3", func(t *testing.T) { r.checkDecisions(t, h3, "https://"+r.secure, 4<<20) })
 	t.Run("WebSocket", func(t *testing.T) { r.checkWebSocket(t, h1) })
 	t.Run("gRPC", func(t *testing.T) { r.checkGRPC(t, h2) })
+	t.Run("retries", func(t *testing.T) { r.checkRetries(t, h1) })
+	t.Run("backlogs", r.checkBacklogs)
 	t.Run("reports", func(t *testing.T) { r.checkReports(t, h1) })
 	t.Run("outage", func(t *testing.T) { r.checkOutage(t, h1) })
 }
