@@ -70,3 +70,31 @@ func TestProxiesGetTheStoreCredentialsOfTheirNamespace(t *testing.T) {
 		t.Error("proxies without shared limits have the credentials")
 	}
 }
+
+func TestSharedLimitReportsTheAnswersThatCountPerProxy(t *testing.T) {
+	for name, c := range map[string]struct {
+		redirect *gatewayv1.HTTPRequestRedirectFilter
+		direct   *trafficv1.DirectResponse
+		want     bool
+	}{
+		"a backend":           {},
+		"a redirect to HTTPS": {redirect: &gatewayv1.HTTPRequestRedirectFilter{Scheme: new("https")}},
+		"another redirect":    {redirect: &gatewayv1.HTTPRequestRedirectFilter{Hostname: new(gatewayv1.PreciseHostname("www.example.com"))}, want: true},
+		"a direct response":   {direct: &trafficv1.DirectResponse{StatusCode: 200}, want: true},
+	} {
+		config := testConfig()
+		config.LimitStore = LimitStore{Address: "valkey.data:6379"}
+		r := newConfigured(t, config)
+		route, limit := routeTo(web), limitOnWeb(true)
+		limit.Object.(*trafficv1.TrafficPolicy).Spec.DirectResponse = c.direct
+		if c.redirect != nil {
+			filter := gatewayv1.HTTPRouteFilter{Type: gatewayv1.HTTPRouteFilterRequestRedirect, RequestRedirect: c.redirect}
+			route.Object.(*gatewayv1.HTTPRoute).Spec.Rules = []gatewayv1.HTTPRouteRule{{Filters: []gatewayv1.HTTPRouteFilter{filter}}}
+		}
+		r.apply(classOf("coxswain"), route, gatewayOf(web, "coxswain", "", 1), limit)
+		status := fmt.Sprint(r.statuses[limit.Key].Value)
+		if strings.Contains(status, "each proxy counts redirects and direct responses separately") != c.want {
+			t.Errorf("%s: the status is %s", name, status)
+		}
+	}
+}

@@ -158,7 +158,7 @@ func remarkCode(reason string) code.ID {
 		return code.PolicyOverridden
 	case routepolicy.ReasonNeedsHTTP:
 		return code.TrafficSettingUnused
-	case routepolicy.ReasonLimitNotShared:
+	case routepolicy.ReasonLimitNotShared, routepolicy.ReasonAnswersNotShared:
 		return code.LimitNotShared
 	case routepolicy.ReasonSkippedKeys:
 		return code.AuthPolicySkippedKeys

@@ -202,6 +202,7 @@ func (a *application) apply(m *httprule.Match, p plan) {
 			m.Default(e.Defaults, a.at.StreamIdleTimeout)
 		}
 		a.applyAction(m, p.action)
+		a.recordAnswers(m, p)
 		a.selectClusters(m, tuners(p.policies), p.action.UnverifiedTLS)
 	}
 	m.Footprint = m.Route.Footprint()

@@ -80,6 +80,7 @@ type Policies struct {
 	// Routes record these for the status of each policy.
 	overrides incremental.Group[object.Key, override, none]
 	unshared  incremental.Group[object.Key, object.Key, none]
+	answering incremental.Group[object.Key, object.Key, none]
 	overflows incremental.Group[usage, condition.Problem, none] // See [Policies.rejectRoute].
 }
 

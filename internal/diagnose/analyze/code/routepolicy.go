@@ -54,7 +54,7 @@ func routePolicies() []Code {
 		},
 		{
 			ID: LimitNotShared, Severity: Info, Title: "a shared rate limit may count per proxy",
-			Meaning: "Proxies share a limit only through the installation's Valkey or Redis. Files do not show whether there is one. The finding is a warning if a cluster has none, or if a route has too many checks and limits to call it.",
+			Meaning: "Proxies share a limit only through the installation's Valkey or Redis. Files do not show whether there is one. The finding is a warning if a cluster has none, or if a route has too many checks and limits to call it. Redirects and direct responses always count per proxy.",
 			Fix:     "Set the Helm value rateLimitStore.address, or remove shared from the limit.",
 		},
 	}
