@@ -1,0 +1,53 @@
+//go:build component && long
+
+package compat_test
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"syscall"
+	"testing"
+
+	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/compat/fixture"
+	"aether.io/aether/test/framework/instance"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/programs"
+	"aether.io/aether/test/framework/wait"
+)
+
+func routeWithFirewall(name, mode string) string {
+	return fixture.Route(name, fixture.ValidMatch) + fmt.Sprintf(`---
+apiVersion: config.aether.io/v1
+kind: InspectionPolicy
+metadata: {name: %[1]s}
+spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: %[1]s}], firewall: {mode: %[2]s}}
+---
+`, name, mode)
+}
+
+// The proxy of 0.3.0 has no firewall, but has another processor on the same socket.
+func TestLongReleasedProxyFailsClosedOnTheFirewall(t *testing.T) {
+	bin, s := t.TempDir(), newStandalone(t)
+	install(t, bin, released(t, build.LatestRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
+	s.config.Envoy = programs.Envoy(t)
+	in := s.start(t, bin)
+	install(t, bin, programs.Dir(t), "aether-controller")
+	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
+	wait.Until(t, "the released controller exits", func() bool { return !instance.Alive(old) }, patiently)
+	s.addRoute(t, in, "after-upgrade")
+
+	get := func(name string) int {
+		conn := must.Get(net.Dial("tcp", s.httpAddress()))(t)
+		defer conn.Close()
+		return status(t, conn, name+".example.com")
+	}
+	must.Get(in.Write("firewall.yaml", routeWithFirewall("audited", "Audit")+routeWithFirewall("enforced", "Enforce")))(t)
+	wait.Equal(t, "the audited route", http.StatusOK, func() int { return get("audited") }, patiently)
+	wait.Until(t, "the enforced route exists", func() bool { return get("enforced") != http.StatusNotFound }, patiently)
+	got := get("enforced")
+	if got != http.StatusServiceUnavailable {
+		t.Errorf("the enforced route responds with %d, want 503", got)
+	}
+}
