@@ -67,6 +67,12 @@ type BackendPolicy struct {
 	// parameters set false, a Gateway cannot override it. Default false, but true for the annotations of Ingresses.
 	// +optional
 	AllowUnverifiedTLS *bool `json:"allowUnverifiedTLS,omitempty"`
+
+	// Whether the processor of an InspectionPolicy may use the mode StreamedBody. The proxy cannot slow down the answers
+	// of such a service, so they can exhaust its memory. If the GatewayClass's parameters set false, a Gateway cannot
+	// override it. Default false.
+	// +optional
+	AllowStreamedProcessing *bool `json:"allowStreamedProcessing,omitempty"`
 }
 
 // OutlierDetection configures the ejection of failing endpoints.
@@ -93,6 +99,7 @@ func effectiveBackends(c, g *BackendPolicy) *BackendPolicy {
 	return &BackendPolicy{
 		AllowExternalNames:         permission(c.AllowExternalNames, g.AllowExternalNames),
 		AllowUnverifiedTLS:         permission(c.AllowUnverifiedTLS, g.AllowUnverifiedTLS),
+		AllowStreamedProcessing:    permission(c.AllowStreamedProcessing, g.AllowStreamedProcessing),
 		ConnectTimeoutMilliseconds: pick(1500, g.ConnectTimeoutMilliseconds, c.ConnectTimeoutMilliseconds),
 		IdleTimeoutSeconds:         cmp.Or(g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		TCPKeepalive:               effectiveKeepalive(orZero(c.TCPKeepalive), orZero(g.TCPKeepalive)),

@@ -19,7 +19,7 @@ const (
 // defaults. Either argument may be nil. Each field comes from the Gateway if set, then from the
 // GatewayClass, then from the default. Lists and maps are replaced, not merged. Replicas and
 // Autoscaling are alternatives: setting either on the Gateway discards the other on the GatewayClass.
-// A GatewayClass that sets AllowExternalNames or AllowUnverifiedTLS to false overrides the Gateway.
+// A GatewayClass that sets AllowExternalNames, AllowUnverifiedTLS or AllowStreamedProcessing to false overrides the Gateway.
 //
 // Exactly one of Replicas and Autoscaling is set in the result. All other pointers are non-nil, except
 // those in lists, IPFamilyPolicy, TrustedProxies, AccessLogs and the fields of PodTemplate,

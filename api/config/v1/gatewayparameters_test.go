@@ -50,6 +50,7 @@ backends:
   retryBufferKiB: 1024
   allowExternalNames: false
   allowUnverifiedTLS: false
+  allowStreamedProcessing: false
   outlierDetection: {enabled: true}
   http2: {streamWindowKiB: 128, connectionWindowKiB: 16384}
 drainSeconds: 600
@@ -81,6 +82,7 @@ routeScopes: Auto
 		},
 		"a Gateway can allow external names": {"", "{backends: {allowExternalNames: true}}", "{backends: {allowExternalNames: true}}"},
 		"a GatewayClass can forbid them":     {"{backends: {allowExternalNames: false, allowUnverifiedTLS: false}}", "{backends: {allowExternalNames: true, allowUnverifiedTLS: true}}", "{}"},
+		"and streamed processing":            {"{backends: {allowStreamedProcessing: false}}", "{backends: {allowStreamedProcessing: true}}", "{}"},
 		"maps are replaced, even by an empty map": {
 			"{service: {annotations: {a: b}}, dedicated: {podTemplate: {labels: {a: b}}}}",
 			"{service: {annotations: {c: d}}, dedicated: {podTemplate: {labels: {}}}}",

@@ -16,7 +16,8 @@ type Processor struct {
 	// +optional
 	Disabled bool `json:"disabled,omitempty"`
 
-	// Parts of a request that the service gets. BufferedBody and StreamedBody include the headers. Default Headers.
+	// Parts of a request that the service gets. BufferedBody and StreamedBody include the headers. StreamedBody needs
+	// backends.allowStreamedProcessing in the Gateway's parameters. Default Headers.
 	// +optional
 	Request ProcessorMode `json:"request,omitempty"`
 

@@ -101,6 +101,12 @@ spec:
                       can reach most addresses that the proxy can reach, without a ReferenceGrant. If the GatewayClass's
                       parameters set false, a Gateway cannot override it. Default false.
                     type: boolean
+                  allowStreamedProcessing:
+                    description: |-
+                      Whether the processor of an InspectionPolicy may use the mode StreamedBody. The proxy cannot slow down the answers
+                      of such a service, so they can exhaust its memory. If the GatewayClass's parameters set false, a Gateway cannot
+                      override it. Default false.
+                    type: boolean
                   allowUnverifiedTLS:
                     description: |-
                       Whether a TrafficPolicy may use TLS to backends without verifying their certificates. If the GatewayClass's

@@ -205,8 +205,9 @@ spec:
                       is missing, fails or times out.
                     type: boolean
                   request:
-                    description: Parts of a request that the service gets. BufferedBody
-                      and StreamedBody include the headers. Default Headers.
+                    description: |-
+                      Parts of a request that the service gets. BufferedBody and StreamedBody include the headers. StreamedBody needs
+                      backends.allowStreamedProcessing in the Gateway's parameters. Default Headers.
                     enum:
                     - None
                     - Headers

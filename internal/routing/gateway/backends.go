@@ -21,6 +21,8 @@ type Backends struct {
 	// NoUnverifiedTLS means that the parameters forbid it explicitly, which also binds Ingresses.
 	NoUnverifiedTLS bool
 	RequestBuffer   uint64 // the largest request body to buffer, in bytes
+	// StreamedProcessing means that processors may get bodies in chunks.
+	StreamedProcessing bool
 }
 
 // DefaultBackends returns the settings of a Gateway without parameters.
@@ -46,6 +48,7 @@ func readBackends(e *configv1.GatewayParametersSpec) Backends {
 	}
 	out := Backends{HTTP1: pool, HTTP2: pool, ExternalNames: *p.AllowExternalNames, UnverifiedTLS: *p.AllowUnverifiedTLS}
 	out.RequestBuffer = uint64(*p.RequestBufferKiB) << 10
+	out.StreamedProcessing = *p.AllowStreamedProcessing
 	out.HTTP1.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 1)) * time.Second
 	out.HTTP1.ReceiveBuffer = wire.ReceiveBuffer(*p.ReceiveBufferKiB) // Envoy never stops reading an HTTP/2 connection
 	out.HTTP2.IdleTimeout = time.Duration(ptr.Deref(p.IdleTimeoutSeconds, 60)) * time.Second

@@ -32,6 +32,8 @@ type GatewayLimits struct {
 	BodyBuffer uint64
 	// Identity holds the names of the headers with a client's certificate and address.
 	Identity []string
+	// StreamedProcessing means that processors may get bodies in chunks.
+	StreamedProcessing bool
 }
 
 // Limits returns the settings of the Gateway that inspections depend on.

@@ -37,7 +37,9 @@ func (tr *translator) proxyProtocol(c *incremental.Node, gw key.Name) envoy.Prox
 
 func (tr *translator) gatewayLimits(c *incremental.Node, gw key.Name) routepolicy.GatewayLimits {
 	s := tr.settings.Get(c, gw)
-	return routepolicy.GatewayLimits{BodyBuffer: s.RetryBuffer, Identity: s.Clients.HTTP.IdentityHeaders()}
+	return routepolicy.GatewayLimits{
+		BodyBuffer: s.RetryBuffer, Identity: s.Clients.HTTP.IdentityHeaders(), StreamedProcessing: s.Backends.StreamedProcessing,
+	}
 }
 
 // reportRoutePolicies publishes the status of the policies for routes and Gateways.

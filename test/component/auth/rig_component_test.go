@@ -56,7 +56,7 @@ const base = `
 apiVersion: config.aether.io/v1
 kind: GatewayParameters
 metadata: {name: web}
-spec: {routeScopes: PerHost, clients: {headersWithUnderscores: Allow, trustedHops: 1}}
+spec: {routeScopes: PerHost, clients: {headersWithUnderscores: Allow, trustedHops: 1}, backends: {allowStreamedProcessing: true}}
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway

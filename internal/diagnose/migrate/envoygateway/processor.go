@@ -90,6 +90,9 @@ func (b *authBuilder) convertMode(direction string, in *processingMode) configv1
 		return configv1.ProcessHeaders
 	case "Streamed":
 		b.Differs(field, "the service does not get the data of WebSockets and other upgrades")
+		for _, g := range b.at.gateways {
+			g.parameters.Spec.Backends.AllowStreamedProcessing = new(true)
+		}
 		return configv1.ProcessStreamedBody
 	case "Buffered", "BufferedPartial":
 		b.Differs(field, "a body above backends.requestBufferKiB of the GatewayParameters fails, and the service gets no Content-Length and no data of upgrades")

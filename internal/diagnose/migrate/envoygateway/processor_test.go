@@ -14,6 +14,8 @@ func TestProcessors(t *testing.T) {
 	inherited := manifest("EnvoyExtensionPolicy", "infra/all", onGateway+"extProc: [{"+headers+"}]")
 	for name, c := range map[string]struct{ input, want, absent string }{
 		"bodies":          {mode("request: {body: Buffered}, response: {body: Streamed}"), "request:BufferedBody,response:StreamedBody,timeoutMilliseconds:200", "error: "},
+		"a stream":        {mode("request: {body: Streamed}"), "allowStreamedProcessing:true", "error: "},
+		"no stream":       {mode("request: {body: Buffered}"), "request:BufferedBody", "allowStreamedProcessing"},
 		"no mode":         {mode(""), "disabled:true", "error: "},
 		"an exemption":    {inherited + own(""), "disabled:true", "error: "},
 		"a merge":         {inherited + own("mergeType: JSONMerge"), "request:Headers", "disabled:true"},

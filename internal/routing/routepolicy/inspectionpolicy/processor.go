@@ -36,21 +36,24 @@ func addProcessor(e *routepolicy.Effect, spec *configv1.Processor, env routepoli
 		Timeout:    time.Duration(ptr.Deref(spec.TimeoutMilliseconds, defaultTimeoutMilliseconds)) * time.Millisecond,
 		BodyBuffer: max(limits.BodyBuffer, env.RequestBuffer()), Identity: limits.Identity,
 	}
-	s.Request = mode(e, "spec.processor.request", cmp.Or(spec.Request, configv1.ProcessHeaders))
-	s.Response = mode(e, "spec.processor.response", cmp.Or(spec.Response, configv1.ProcessNone))
+	s.Request = mode(e, env, "spec.processor.request", cmp.Or(spec.Request, configv1.ProcessHeaders))
+	s.Response = mode(e, env, "spec.processor.response", cmp.Or(spec.Response, configv1.ProcessNone))
 	e.Inspection.Processor = s
 	if !spec.FailOpen {
 		e.Required = []string{"processor"}
 	}
 }
 
-func mode(e *routepolicy.Effect, path string, name configv1.ProcessorMode) processor.Mode {
+func mode(e *routepolicy.Effect, env routepolicy.Env, path string, name configv1.ProcessorMode) processor.Mode {
 	m, known := map[configv1.ProcessorMode]processor.Mode{
 		configv1.ProcessNone: processor.None, configv1.ProcessHeaders: processor.Headers,
 		configv1.ProcessBufferedBody: processor.BufferedBody, configv1.ProcessStreamedBody: processor.StreamedBody,
 	}[name]
 	if !known {
 		reject(e, path, "%q is unknown", name)
+	}
+	if m == processor.StreamedBody && !env.Limits().StreamedProcessing {
+		reject(e, path, "StreamedBody is not allowed; set spec.backends.allowStreamedProcessing to true in the GatewayParameters of Gateway %s, and not to false in those of its class", env.Gateway())
 	}
 	return m
 }
