@@ -48,7 +48,7 @@ type transaction interface {
 
 // loadRules compiles the rules. Without the build tag no_fs_access, Coraza needs a writable temporary directory.
 func loadRules() (ruleSet, error) {
-	const unreached = 2 * firewall.MaxBodyLimit
+	const unreached = 3 * firewall.MaxBodyLimit // A body can double in UTF-8.
 	waf, err := coraza.NewWAF(coraza.NewWAFConfig().WithRootFS(coreruleset.FS).
 		WithDirectives(setupDirectives).WithDirectives(corazaDirectives).
 		WithRequestBodyLimit(unreached).WithRequestBodyInMemoryLimit(unreached))
@@ -76,11 +76,7 @@ func (rs ruleSet) evaluate(r *request) (v verdict, err error) {
 		}
 	}
 	tx.ProcessRequestHeaders()
-	body := r.body
-	if r.incomplete && len(body) > 0 && tx.Variables().RequestBodyProcessor().Get() == "JSON" {
-		body = append(body, ` "`...) // The parser would skip a string that the limit cuts.
-	}
-	_, _, err = tx.WriteRequestBody(body)
+	_, _, err = tx.WriteRequestBody(r.bodyFor(tx.Variables().RequestBodyProcessor().Get()))
 	if err != nil {
 		return v, err
 	}

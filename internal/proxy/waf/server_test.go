@@ -81,6 +81,7 @@ const audit, jsonType = `,"enforce":false`, "application/json"
 
 func TestVerdicts(t *testing.T) {
 	const attack, reject = `{"a":"1' OR '1'='1"`, `,"rejectLarger":true`
+	const latin1 = `<?xml version="1.0" encoding="ISO-8859-1"?>`
 	padding := `,"b":"` + strings.Repeat("x", 40) + `"}`
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t)
@@ -102,6 +103,9 @@ func TestVerdicts(t *testing.T) {
 			{"a stalled body", "", jsonType, "{...", "408 denied"},
 			{"its audit", audit, jsonType, attack + ",...", "0 audited 942100"},
 			{"binary data", `,"excludedRules":[[920420,920420]]`, "image/png", "\x89PNG\r\n\x00", "0 allowed"},
+			{"XML in Latin-1", `,"bodyLimit":99`, "text/xml", latin1 + "<a>caf\xe9</a>", "0 allowed"},
+			{"an attack in it", `,"bodyLimit":99`, "text/xml", latin1 + "<a>1' OR '1'='1</a>", "403 denied 942100"},
+			{"XML in an encoding that hides attacks", `,"bodyLimit":99`, "text/xml", `<?xml version="1.0" encoding="UTF-7"?><a/>`, "400 denied 200002"},
 			{"gRPC", `,"grpc":true`, "application/grpc", "...", "0 partial"},
 			{"gRPC without such a backend", "", "application/grpc", "a", "403 denied 920420"},
 			{"JSON that claims to be gRPC", `,"grpc":true`, "application/grpc+json", attack + "}", "403 denied 942100"},
