@@ -70,7 +70,7 @@ func (s Settings) Chains() ([]stage.Chain, error) {
 	upgrade.Response = min(s.Response, Headers)
 	save, saveErr := stage.New(stage.Save, script("save", saveScript))
 	process, processErr := stage.NewWithUpgrade(stage.Process, s.process(), upgrade.process())
-	restore, restoreErr := stage.NewWithUpgrade(stage.Restore, s.restore(), upgrade.restore())
+	restore, restoreErr := stage.NewWithUpgrade(stage.Restore, s.restore(), append(upgrade.restore(), s.upgradeGuards()...))
 	process.Replays = s.Request == StreamedBody
 	protected := protectedHeaders(s.Identity)
 	process.Footprint += int64(regexFootprint * len(protected))
@@ -99,6 +99,18 @@ func (s Settings) restore() []wire.Message {
 	return filters
 }
 
+// upgradeGuards returns the filters that stop the bodies which the processor would get if there were no upgrade.
+func (s Settings) upgradeGuards() []wire.Message {
+	var filters []wire.Message
+	if s.Request > Headers {
+		filters = append(filters, script("handshake", handshakeScript))
+	}
+	if s.Response > Headers {
+		filters = append(filters, script("refusal", refusalScript))
+	}
+	return filters
+}
+
 // removeLength lets a buffered body change its size. The processor cannot set the header, because Envoy would
 // forward a wrong value.
 func removeLength() []*mutationv3.HeaderMutation {
@@ -122,6 +134,7 @@ func (s Settings) call() *processv3.ExternalProcessor {
 			RequestHeaderMode: s.Request.headers(), RequestBodyMode: s.Request.body(),
 			ResponseHeaderMode: s.Response.headers(), ResponseBodyMode: s.Response.body(),
 		},
+		StatPrefix:       "processor",
 		MessageTimeout:   durationpb.New(s.Timeout),
 		FailureModeAllow: s.FailOpen,
 		RouteCacheAction: processv3.ExternalProcessor_RETAIN,

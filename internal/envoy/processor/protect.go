@@ -44,6 +44,14 @@ var (
 	restoreScript string
 )
 
+// These scripts keep a client from claiming an upgrade to get a body past the processor.
+var (
+	//go:embed handshake.lua
+	handshakeScript string
+	//go:embed refusal.lua
+	refusalScript string
+)
+
 func script(name, source string) *luav3.Lua {
 	return &luav3.Lua{DefaultSourceCode: wire.Text(source), ClearRouteCache: wrapperspb.Bool(false), SharedVmId: "aether.processor." + name}
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,9 @@ spec:
 // mirror responds with the request's body, and reports its length. It also accepts upgrades and conditional requests.
 func mirror(w http.ResponseWriter, r *http.Request) {
 	switch {
+	case r.Header.Get("X-Status") != "":
+		w.WriteHeader(must.OrPanic(strconv.Atoi(r.Header.Get("X-Status"))))
+		_, _ = io.WriteString(w, "secret")
 	case r.Header.Get("Upgrade") != "":
 		conn, rest, err := http.NewResponseController(w).Hijack()
 		if err != nil {
@@ -226,6 +230,16 @@ func testProcessedUpgrades(t *testing.T, r *rig) {
 		if got.status != 101 || got.header.Get("X-Processed") == "" || frame != "secret\n" {
 			t.Errorf("%s: got %d, %v and %q", host, got.status, got.header, frame)
 		}
+	}
+	for _, status := range []string{"200", "404"} {
+		got, body := r.connect(t).send(t, "GET buffered.test", headers{"Connection": "Upgrade", "Upgrade": "websocket", "X-Status": status}, "")
+		if fmt.Sprint(got.status) != status || body != "" {
+			t.Errorf("a handshake that the backend answers with %s got %d and the unprocessed body %q", status, got.status, body)
+		}
+	}
+	got, _ := r.connect(t).send(t, "POST buffered.test", headers{"Connection": "Upgrade", "Upgrade": "websocket"}, "secret")
+	if got.status != 400 {
+		t.Errorf("a handshake with a body got %d, want 400", got.status)
 	}
 	_, body := r.connect(t).send(t, "POST buffered.test", headers{"Connection": "Upgrade", "Upgrade": "other"}, "secret")
 	if body != "*** is no ***" {
