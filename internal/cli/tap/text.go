@@ -43,9 +43,7 @@ func Line(f Filter, r Request) string {
 	} else if r.Reason != "" {
 		remarks = append(remarks, r.Reason)
 	}
-	if remark := r.FirewallRemark(); remark != "" {
-		remarks = append(remarks, remark)
-	}
+	remarks = append(remarks, r.InspectionRemarks()...)
 	if len(remarks) > 0 {
 		request += "  [" + strings.Join(remarks, "; ") + "]"
 	}

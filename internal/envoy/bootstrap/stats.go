@@ -33,6 +33,8 @@ func includedSuffixes() []string {
 		".downstream_rq_active", ".downstream_rq_total", ".downstream_rq_time", ".downstream_rq_too_large",
 		".downstream_rq_1xx", ".downstream_rq_2xx", ".downstream_rq_3xx", ".downstream_rq_4xx", ".downstream_rq_5xx",
 		".no_filter_chain_match", ".ssl.connection_error", ".ssl.handshake", ".lua.errors",
+		// requests that passed a failed firewall or processor
+		".failure_mode_allowed",
 		// UDP listeners and their session limit
 		".downstream_sess_active", ".downstream_sess_total", "/udp.upstream_cx_overflow",
 		// load shedding

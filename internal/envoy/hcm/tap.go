@@ -13,6 +13,7 @@ import (
 	tracingv3 "github.com/envoyproxy/go-control-plane/envoy/type/tracing/v3"
 	"google.golang.org/protobuf/types/known/anypb"
 
+	"aether.io/aether/internal/envoy/stage"
 	"aether.io/aether/internal/envoy/wire"
 )
 
@@ -28,8 +29,10 @@ const (
 	TapEndpoint = "endpoint" // an address and a port
 	TapTarget   = "target"   // the authority, a space and the path before the route's rewrite; missing on most other routes
 
-	TapFirewall      = "firewall"
-	TapFirewallRules = "firewall_rules"
+	TapFirewall         = "firewall"
+	TapFirewallRules    = "firewall_rules"
+	TapFirewallSkipped  = "firewall_skipped"
+	TapProcessorSkipped = "processor_skipped"
 )
 
 const (
@@ -46,6 +49,7 @@ func TapFields() []string {
 	return []string{
 		TapChain, TapSecret, TagRoute, TagCluster, TagCode, TagGRPC, TagFlags, TagTLS, TagMesh, TagPlain, TapMethod, TapEndpoint, TagDetails, TapTarget, TagAccess,
 		TagAddress, TagTargetPort, TagNamespace, TagPod, TagVersion, TagPeerFailure, TapFirewall, TapFirewallRules,
+		TapFirewallSkipped, TapProcessorSkipped,
 	}
 }
 
@@ -53,6 +57,7 @@ func TapFields() []string {
 func (l liveTags) tapLogger(p *wire.Packer) *accesslogv3.AccessLog {
 	formats := map[string]string{
 		TapMethod: "%REQ(:METHOD)%", TapEndpoint: "%UPSTREAM_REMOTE_ADDRESS%", TapFirewall: firewallResult, TapFirewallRules: firewallRules,
+		TapFirewallSkipped: stage.Firewall.FailedOpen(), TapProcessorSkipped: stage.Process.FailedOpen(),
 		TapTarget: "%FILTER_STATE(" + targetFilter + ":PLAIN)%", l.tapCaller.GetName(): l.tapCaller.GetValueFormat(),
 	}
 	for _, t := range slices.Concat(routeTags(), l.result(), endpointTags(), reasonTags(responseDetails)) {

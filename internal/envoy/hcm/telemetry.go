@@ -64,7 +64,7 @@ func (c Config) gatewayTelemetry(tcp bool) telemetry {
 	t.addCommon()
 	t.addHeaders(c.Logged)
 	if !tcp {
-		t.addFirewall()
+		t.addInspections()
 	}
 	t.add("table", "aether.table", c.Table)
 	t.add("client_address", "client.address", "%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%")

@@ -66,6 +66,9 @@ func (s Stage) String() string {
 // filter returns the name of the stage's composite filter.
 func (s Stage) filter() string { return FilterName + "." + s.String() }
 
+// FailedOpen returns the log format that gives 1 if the stage's external processor failed, and the request continued.
+func (s Stage) FailedOpen() string { return "%FILTER_STATE(" + s.filter() + ":FIELD:failed_open)%" }
+
 // key returns the key of the filter state that names the chain to run. It must differ from the filter's name.
 // The ext_proc filter stores an object of another type under that name, and Envoy crashes if a string is there.
 func (s Stage) key() string { return "aether.chain." + s.String() }

@@ -94,6 +94,12 @@ filter_chains:
             - key: aether.firewall.rules
               value:
                 string_value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
+            - key: aether.firewall.skipped
+              value:
+                string_value: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
+            - key: aether.processor.skipped
+              value:
+                string_value: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
             - key: aether.request_id
               value:
                 string_value: '%REQ(X-REQUEST-ID)%'
@@ -506,6 +512,8 @@ filter_chains:
                 %DYNAMIC_METADATA(aether.failure:reason):200%
                 %DYNAMIC_METADATA(aether.firewall:result)%
                 %DYNAMIC_METADATA(aether.firewall:rules)%
+                %FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%
+                %FILTER_STATE(aether.policy.process:FIELD:failed_open)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds
@@ -1060,6 +1068,10 @@ filter_chains:
           value: '%DYNAMIC_METADATA(aether.firewall:result)%'
         - tag: aether.firewall.rules
           value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
+        - tag: aether.firewall.skipped
+          value: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
+        - tag: aether.processor.skipped
+          value: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
         - tag: aether.request_id
           value: '%REQ(X-REQUEST-ID)%'
         - tag: aether.route

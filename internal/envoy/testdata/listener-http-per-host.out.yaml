@@ -332,6 +332,8 @@ filter_chains:
                 %DYNAMIC_METADATA(aether.failure:reason):200%
                 %DYNAMIC_METADATA(aether.firewall:result)%
                 %DYNAMIC_METADATA(aether.firewall:rules)%
+                %FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%
+                %FILTER_STATE(aether.policy.process:FIELD:failed_open)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds

@@ -93,11 +93,13 @@ filter_chains:
               duration_ms: '%DURATION%'
               firewall: '%DYNAMIC_METADATA(aether.firewall:result)%'
               firewall_rules: '%DYNAMIC_METADATA(aether.firewall:rules)%'
+              firewall_skipped: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
               flags: '%RESPONSE_FLAGS%'
               grpc_status: '%GRPC_STATUS(SNAKE_STRING)%'
               host: '%REQ(:AUTHORITY)%'
               method: '%REQ(:METHOD)%'
               path: '%PATH(NQ:ORIG_OR_PATH)%'
+              processor_skipped: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
               protocol: '%PROTOCOL%'
               request_id: '%REQ(X-REQUEST-ID)%'
               route: '%ROUTE_NAME%'
@@ -424,6 +426,8 @@ filter_chains:
                 %DYNAMIC_METADATA(aether.failure:reason):200%
                 %DYNAMIC_METADATA(aether.firewall:result)%
                 %DYNAMIC_METADATA(aether.firewall:rules)%
+                %FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%
+                %FILTER_STATE(aether.policy.process:FIELD:failed_open)%
             grpc_service:
               envoy_grpc:
                 cluster_name: aether-xds

@@ -44,17 +44,27 @@ type Request struct {
 	// These fields have the values of firewall and firewall_rules in the access log.
 	Firewall      string `json:"firewall,omitempty"`
 	FirewallRules string `json:"firewallRules,omitempty"`
+	// These fields are true if an inspection failed, and the request continued without it.
+	FirewallSkipped  bool `json:"firewallSkipped,omitempty"`
+	ProcessorSkipped bool `json:"processorSkipped,omitempty"`
 }
 
-// FirewallRemark describes the firewall's report. It is empty if the whole request was inspected and no rule matched.
-func (r Request) FirewallRemark() string {
+// InspectionRemarks describes the firewall's report, and the inspections that were skipped. It is empty if the whole
+// request was inspected and no rule matched.
+func (r Request) InspectionRemarks() []string {
+	var remarks []string
 	switch {
 	case r.FirewallRules != "":
-		return "firewall: " + r.Firewall + ", matched " + r.FirewallRules
-	case r.Firewall == "" || r.Firewall == "allowed":
-		return ""
+		remarks = append(remarks, "firewall: "+r.Firewall+", matched "+r.FirewallRules)
+	case r.Firewall != "" && r.Firewall != "allowed":
+		remarks = append(remarks, "firewall: "+r.Firewall)
+	case r.FirewallSkipped:
+		remarks = append(remarks, "firewall: no verdict")
 	}
-	return "firewall: " + r.Firewall
+	if r.ProcessorSkipped {
+		remarks = append(remarks, "the processor failed and was skipped")
+	}
+	return remarks
 }
 
 // Requests is one reading of a tap.

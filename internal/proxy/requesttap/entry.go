@@ -85,6 +85,8 @@ func (e *entry) request() *inspect.Request {
 	}
 	r.Firewall = redact.Text(e.fields[hcm.TapFirewall], maxReason)
 	r.FirewallRules = redact.Text(e.fields[hcm.TapFirewallRules], maxReason)
+	r.FirewallSkipped = e.fields[hcm.TapFirewallSkipped] == "1"
+	r.ProcessorSkipped = e.fields[hcm.TapProcessorSkipped] == "1"
 	endpoint, result := livestats.Outcome(e.fields)
 	r.Pod, r.TargetPort, r.Meshed, r.GRPCStatus = endpoint.Pod, endpoint.Port, endpoint.Meshed, result.GRPCStatus
 	if e.complete && (r.Failed || r.Status >= http.StatusBadRequest) {

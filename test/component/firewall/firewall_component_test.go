@@ -37,6 +37,7 @@ func TestFirewall(t *testing.T) {
 	t.Run("retries", func(t *testing.T) { r.checkRetries(t, h1) })
 	t.Run("backlogs", r.checkBacklogs)
 	t.Run("reports", func(t *testing.T) { r.checkReports(t, h1) })
+	t.Run("a skipped processor", func(t *testing.T) { r.checkSkippedProcessor(t, h1) })
 	t.Run("outage", func(t *testing.T) { r.checkOutage(t, h1) })
 }
 
@@ -126,21 +127,30 @@ func (r *rig) checkGRPC(t *testing.T, client http.RoundTripper) {
 	}
 }
 
-func (r *rig) checkReports(t *testing.T, client http.RoundTripper) {
+// awaitTapped sends an attack to a route until "aetherctl tap" prints the text.
+func (r *rig) awaitTapped(t *testing.T, client http.RoundTripper, route, want string) {
+	t.Helper()
 	output := must.Get(os.Create(filepath.Join(t.TempDir(), "tap")))(t)
 	defer output.Close()
-	for _, route := range []string{"shop", "audit"} {
-		tap := exec.CommandContext(t.Context(), programs.Path(t, "aetherctl"), "tap", "route", route, "--state-dir", r.State.Root())
-		tap.Stdout, tap.Stderr = output, output
-		must.NoError(t, tap.Start())
-		t.Cleanup(func() { _ = tap.Wait() })
-	}
-	for route, want := range map[string]string{"shop": "firewall rule 942100 rejects the request", "audit": "firewall: audited, matched 942100"} {
-		wait.Contains(t, want, func() string {
-			request{target: badQuery}.send(t, client, "http://"+r.plain, route)
-			return string(must.Get(os.ReadFile(output.Name()))(t))
-		})
-	}
+	tap := exec.CommandContext(t.Context(), programs.Path(t, "aetherctl"), "tap", "route", route, "--state-dir", r.State.Root())
+	tap.Stdout, tap.Stderr = output, output
+	must.NoError(t, tap.Start())
+	t.Cleanup(func() { _ = tap.Wait() })
+	wait.Contains(t, want, func() string {
+		request{target: badQuery}.send(t, client, "http://"+r.plain, route)
+		return string(must.Get(os.ReadFile(output.Name()))(t))
+	})
+}
+
+// The backend does not speak gRPC, so it fails as a processor.
+func (r *rig) checkSkippedProcessor(t *testing.T, client http.RoundTripper) {
+	r.serve(t, "broken", http.NotFound, fmt.Sprintf(exception, "optional", "mode: Disabled}, processor: {backendRef: {name: broken, port: 80}, failOpen: true")[3:])
+	r.awaitTapped(t, client, "optional", "[the processor failed and was skipped]")
+}
+
+func (r *rig) checkReports(t *testing.T, client http.RoundTripper) {
+	r.awaitTapped(t, client, "shop", "firewall rule 942100 rejects the request")
+	r.awaitTapped(t, client, "audit", "firewall: audited, matched 942100")
 	log := func() string { return string(must.Get(os.ReadFile(r.State.Log("access")))(t)) }
 	for _, result := range []string{"denied", "audited"} { // The sample rate is 0.
 		wait.Contains(t, `"firewall":"`+result+`","firewall_rules":"942100"`, log)
