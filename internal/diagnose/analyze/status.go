@@ -160,6 +160,8 @@ func remarkCode(reason string) code.ID {
 		return code.TrafficSettingUnused
 	case routepolicy.ReasonLimitNotShared, routepolicy.ReasonAnswersNotShared:
 		return code.LimitNotShared
+	case routepolicy.ReasonExcludesScoring:
+		return code.FirewallExcludesScoring
 	case routepolicy.ReasonSkippedKeys:
 		return code.AuthPolicySkippedKeys
 	}

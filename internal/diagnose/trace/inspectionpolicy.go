@@ -3,9 +3,12 @@ package trace
 import (
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/route"
 	envoystage "aether.io/aether/internal/envoy/stage"
+	"aether.io/aether/internal/routing/key"
 )
 
 // noteInspections describes the firewall and the processor that a policy gives a rule.
@@ -30,7 +33,21 @@ func (a *attempt) noteInspections(p route.AppliedPolicy, rule selectedRule) {
 	case !slices.ContainsFunc(rule.Chains, func(c envoystage.Chain) bool { return c.Stage == envoystage.Process }):
 		a.note("the processor of %s is skipped: %s", name, a.policyProblem(p.Policy))
 	default:
-		a.note("the processor %s may change or reject the request or its response; its decision is unknown", spec.Processor.BackendRef.Name)
+		a.noteProcessor(p.Policy.Namespace, spec.Processor)
+	}
+}
+
+func (a *attempt) noteProcessor(namespace string, spec *configv1.Processor) {
+	ref := spec.BackendRef
+	service := key.Service{Service: key.Resolve(namespace, ref.Namespace, ref.Name), Port: uint32(ptr.Deref(ref.Port, 0))}
+	empty := a.explainBackend(service, a.view.Cluster(service).EmptyReason)
+	switch {
+	case empty == "":
+		a.note("the processor %s may change or reject the request or its response; its decision is unknown", ref.Name)
+	case spec.FailOpen:
+		a.note("requests pass without the processor, because its %s", empty)
+	default:
+		a.note("requests that reach the processor get 500, because its %s", empty)
 	}
 }
 

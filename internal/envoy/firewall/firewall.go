@@ -56,6 +56,12 @@ type Settings struct {
 // Range holds the first and the last of consecutive rule IDs.
 type Range [2]int
 
+// HasScoring reports whether the range has one of the rules that set up the score of a request, or that evaluate it.
+func (r Range) HasScoring() bool {
+	overlaps := func(first, last int) bool { return r[0] <= last && first <= r[1] }
+	return overlaps(901000, 901999) || overlaps(949000, 949999)
+}
+
 // ParseSettings decodes the value of SettingsKey. It rejects the fields of a newer release, which could be stricter.
 func ParseSettings(text string) (Settings, error) {
 	var s Settings
@@ -97,7 +103,7 @@ func (s Settings) Chain() (stage.Chain, error) {
 				{Key: SettingsKey, Value: string(encoded)}, {Key: ProtocolKey, Value: "%PROTOCOL%"}, {Key: BacklogKey, Value: "%BYTES_RECEIVED%"},
 			},
 		},
-		FailureModeAllow: !s.Enforce, StatusOnError: &typev3.HttpStatus{Code: typev3.StatusCode_ServiceUnavailable},
+		StatPrefix: "firewall", FailureModeAllow: !s.Enforce, StatusOnError: &typev3.HttpStatus{Code: typev3.StatusCode_ServiceUnavailable},
 		MessageTimeout: durationpb.New(timeout), RouteCacheAction: processv3.ExternalProcessor_RETAIN,
 		ProcessingMode: &processv3.ProcessingMode{
 			RequestBodyMode: processv3.ProcessingMode_STREAMED, ResponseHeaderMode: processv3.ProcessingMode_SKIP,

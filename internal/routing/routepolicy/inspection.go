@@ -13,6 +13,9 @@ import (
 	"aether.io/aether/internal/routing/incremental"
 )
 
+// ReasonExcludesScoring marks the warning about a firewall that excludes a rule which computes the score.
+const ReasonExcludesScoring = "ExcludesScoring"
+
 // Inspection holds a policy's firewall and processor, each of which may be nil. Their filters are built for each rule,
 // because they depend on the route and on its other policies.
 type Inspection struct {

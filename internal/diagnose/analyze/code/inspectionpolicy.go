@@ -2,6 +2,9 @@ package code
 
 import "aether.io/aether/internal/model/object"
 
+// FirewallExcludesScoring is the code for a firewall that excludes a rule which computes the score.
+const FirewallExcludesScoring ID = "AET3352"
+
 // inspectionPolicies returns the codes that only InspectionPolicies have.
 func inspectionPolicies() []Code {
 	return []Code{
@@ -16,6 +19,11 @@ func inspectionPolicies() []Code {
 			Meaning: "Requests to the targets of the InspectionPolicy get 500 (UNAVAILABLE for a GRPCRoute). With failOpen, they pass without the processor.",
 			Fix:     "Create or correct the Service. A Service in another namespace needs a ReferenceGrant from InspectionPolicy.",
 			From:    []Condition{{object.InspectionPolicy, "ResolvedRefs", ""}},
+		},
+		{
+			ID: FirewallExcludesScoring, Severity: Warning, Title: "a firewall excludes a rule that computes the score",
+			Meaning: "Most rules only add to a score, and rule 949110 rejects the request. Without it, or without the rules that set up the score, attacks pass with the result allowed.",
+			Fix:     "Exclude the rules that matched, which aetherctl tap and the access log name.",
 		},
 	}
 }

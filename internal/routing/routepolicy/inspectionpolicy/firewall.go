@@ -7,6 +7,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/firewall"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/routepolicy"
 )
 
@@ -22,8 +23,14 @@ func addFirewall(e *routepolicy.Effect, spec *configv1.Firewall, env routepolicy
 		BodyLimit:     int(ptr.Deref(spec.BodyLimitKiB, defaultBodyLimitKiB)) << 10,
 		RejectLarger:  spec.LargerBodies == configv1.FirewallReject,
 	}
-	for _, rules := range spec.ExcludedRules {
-		s.ExcludedRules = append(s.ExcludedRules, firewall.Range{int(rules.ID), int(cmp.Or(rules.Through, rules.ID))})
+	for i, rules := range spec.ExcludedRules {
+		ids := firewall.Range{int(rules.ID), int(cmp.Or(rules.Through, rules.ID))}
+		s.ExcludedRules = append(s.ExcludedRules, ids)
+		if ids.HasScoring() {
+			warning := condition.Problemf(routepolicy.ReasonExcludesScoring,
+				"the rules 901000 to 901999 and 949000 to 949999 compute the score of a request, so excluding one can let every attack pass; exclude the rules that matched instead")
+			e.Warnings = append(e.Warnings, warning.At("spec.firewall.excludedRules[%d]", i))
+		}
 	}
 	_, err := s.Chain()
 	switch {
