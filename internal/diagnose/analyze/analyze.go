@@ -219,8 +219,8 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lintSelectedPods(documents)
 	a.lintStored()
 	a.deferConverted(documents)
-	a.explainBackends()
-	a.lintUnreadyServices()
+	emptyBackends := a.explainBackends()
+	a.lintUnreadyServices(emptyBackends)
 	a.lintSuspectPorts()
 	return &Translation{
 		Findings: a.sorted(), Verdicts: append(a.controllerVerdicts(), a.verdicts("")...), Graph: a.graph, Objects: a.objects, Stubs: a.stubs, Documents: a.documents,

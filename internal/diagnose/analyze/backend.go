@@ -19,8 +19,10 @@ import (
 // maxFetched limits the Services whose pods one analysis reads outside Config.Namespace. Each takes several requests.
 const maxFetched = 20
 
-// explainBackends adds the causes to the findings for missing backends and for backends without endpoints.
-func (a *analysis) explainBackends() {
+// explainBackends adds the causes to the findings for missing backends and for backends without endpoints. It returns
+// the Services of the latter.
+func (a *analysis) explainBackends() map[object.Key]bool {
+	empty := map[object.Key]bool{}
 	byObject := map[object.Key][]reference{}
 	for _, r := range a.refs {
 		if a.isKnownBackend(r) {
@@ -39,6 +41,7 @@ func (a *analysis) explainBackends() {
 		case found && (f.Code == code.BackendNotFound || f.Code == code.IngressBackend):
 			f.Cause = a.missingBackend(r, f.Message, namespaces[r.To.Name])
 		case found && f.Code == code.NoEndpoints:
+			empty[r.To] = true
 			e, known := a.fetchBackend(r.To).Unavailable(a.portOf(r))
 			if known && strings.Contains(f.Message, "has no endpoints") {
 				effect, _, _ := strings.Cut(f.Message, ": ")
@@ -47,6 +50,7 @@ func (a *analysis) explainBackends() {
 			}
 		}
 	}
+	return empty
 }
 
 func (a *analysis) isKnownBackend(r reference) bool {
@@ -120,16 +124,10 @@ func (a *analysis) fetchBackend(k object.Key) failure.Backend {
 	return a.c.FetchBackend(key.NameOf(k))
 }
 
-// lintUnreadyServices reports the Services in the mesh that have no endpoint. Routes report their own backends.
-func (a *analysis) lintUnreadyServices() {
+// lintUnreadyServices reports the Services in the mesh that have no endpoint, except those that a route has reported.
+func (a *analysis) lintUnreadyServices(reported map[object.Key]bool) {
 	if !a.c.Live || a.c.Mesh != MeshEnabled {
 		return
-	}
-	served := a.served()
-	routed := map[object.Key]bool{}
-	for _, r := range a.refs {
-		_, isServed := served[r.From]
-		routed[r.To] = routed[r.To] || isServed && a.isKnownBackend(r)
 	}
 	endpoints := map[key.Name][]*discoveryv1.EndpointSlice{}
 	for _, d := range a.documents {
@@ -141,7 +139,7 @@ func (a *analysis) lintUnreadyServices() {
 	for _, k := range a.keysOf(object.Service) {
 		s, _ := a.objects[k].(*corev1.Service)
 		own := endpoints[key.NameOf(k)] // Kubernetes keeps an empty slice for a Service without pods.
-		if s != nil && len(own) > 0 && !routed[k] && a.mayHaveMeshedPods(k.Namespace) {
+		if s != nil && len(own) > 0 && !reported[k] && a.mayHaveMeshedPods(k.Namespace) {
 			a.lintUnreadyPorts(k, failure.Backend{Name: key.NameOf(k).String(), Service: s, Slices: own, Unread: map[object.Kind]string{object.Pod: ""}})
 		}
 	}

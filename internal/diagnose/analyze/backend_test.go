@@ -50,5 +50,16 @@ func aMeshedServiceWithoutEndpoints(t *testing.T) []analyze.Finding {
 			t.Errorf("with %s: %v", changed, list)
 		}
 	}
+	const route = `
+---
+{apiVersion: gateway.networking.k8s.io/v1, kind: GatewayClass, metadata: {name: ours}, spec: {controllerName: config.aether.io/gateway-controller}}
+---
+{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: web}, spec: {gatewayClassName: ours, listeners: [{name: http, protocol: HTTP, port: 80}]}}
+---
+{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: cart}, spec: {parentRefs: [{name: web}], rules: [{backendRefs: [{name: cart, port: 80}]}]}}`
+	routed := codes(run(t, c, manifests+route))
+	if slices.Contains(routed, code.UnreadyService) || !slices.Contains(routed, code.NoEndpoints) {
+		t.Errorf("with a route: got %v, want only the route's finding", routed)
+	}
 	return run(t, c, manifests)
 }
