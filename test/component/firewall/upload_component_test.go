@@ -3,9 +3,11 @@
 package firewall_test
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -13,7 +15,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
@@ -36,11 +37,28 @@ endpoints: [{addresses: [127.0.0.1]}]
 ---%[3]s`, name, must.Get(url.Parse(server.URL))(t).Port(), manifests)))(t)
 }
 
+type countingConn struct {
+	net.Conn
+	written *atomic.Int64
+}
+
+func (c countingConn) Write(p []byte) (int, error) {
+	c.written.Add(int64(len(p)))
+	return c.Conn.Write(p)
+}
+
+func countWrites(written *atomic.Int64) func(context.Context, string, string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		return countingConn{conn, written}, err
+	}
+}
+
 // More bytes than the firewall receives at a time pile up in Envoy during authentication. Each upload has its own
 // HTTP/2 connection, whose window lets Envoy read 1 MiB.
 func (r *rig) checkBacklogs(t *testing.T) {
 	const uploads, size = 20, 3 << 20
-	var waiting atomic.Int64
+	var waiting, written atomic.Int64
 	gate := make(chan struct{})
 	r.serve(t, "gate", func(_ http.ResponseWriter, q *http.Request) {
 		waiting.Add(1)
@@ -67,7 +85,7 @@ spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: ga
 	for i := range uploads {
 		sending.Go(func() {
 			t.Run(fmt.Sprint(i), func(t *testing.T) {
-				client := &http.Transport{TLSClientConfig: r.tls.Clone(), ForceAttemptHTTP2: true}
+				client := &http.Transport{TLSClientConfig: r.tls.Clone(), ForceAttemptHTTP2: true, DialContext: countWrites(&written)}
 				defer client.CloseIdleConnections()
 				got := large.send(t, client, "https://"+r.secure, "gated")
 				if got != http.StatusOK {
@@ -77,7 +95,7 @@ spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: ga
 		})
 	}
 	wait.Equal(t, "the waiting requests", uploads, waiting.Load)
-	time.Sleep(time.Second) // Nothing shows how much of the bodies Envoy has read.
+	wait.Until(t, "the windows are full", func() bool { return written.Load() >= uploads<<20 })
 	close(gate)
 }
 
