@@ -4,6 +4,7 @@ package firewall_test
 
 import (
 	"crypto/rand"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
