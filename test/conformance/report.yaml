@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-30T14:14:32Z"
+date: "2027-01-01T10:09:29Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.7.1
 implementation:
@@ -8,7 +8,7 @@ implementation:
   organization: aether
   project: aether
   url: https://aether.invalid
-  version: 0.4.0-dev.gd5f9fc0
+  version: 0.4.0-dev.g018ba46-dirty
 kind: ConformanceReport
 mode: default
 profiles:
