@@ -8,13 +8,11 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"syscall"
 	"testing"
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
-	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
@@ -58,10 +56,7 @@ func TestLongReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
 		expect(conns[host], "healthy.example.com", http.StatusOK)
 	}
 
-	install(t, bin, programs.Dir(t), "aether-controller")
-	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
-	// The released controller would serve the route without its policy.
-	wait.For(t, "the released controller exits", func() error { return wait.Expect(!instance.Alive(old), "process %d runs", old) }, patiently)
+	replaceController(t, in, bin)
 	s.addRoute(t, in, "after-upgrade")
 	must.Get(in.Write("admin.yaml", protectedRoute))(t)
 	wait.For(t, "the policy applies", func() error {

@@ -5,15 +5,12 @@ package compat_test
 import (
 	"net"
 	"net/http"
-	"syscall"
 	"testing"
 
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
-	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
-	"aether.io/aether/test/framework/wait"
 )
 
 // The release ignored these annotations. Its proxy must keep serving their Ingresses under a newer controller.
@@ -32,9 +29,7 @@ func TestLongReleasedProxyKeepsServingIngresses(t *testing.T) {
 		fixture.Ingress("limited", "/", "limit-connections=5", "proxy-connect-timeout=9", "custom-http-errors=404")))(t)
 	s.awaitRoutes(t, "any", "check", "limited")
 
-	install(t, bin, programs.Dir(t), "aether-controller")
-	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
-	wait.Until(t, "the released controller exits", func() bool { return !instance.Alive(old) }, patiently)
+	replaceController(t, in, bin)
 	s.addRoute(t, in, "after-upgrade")
 	must.NoError(t, s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, "any", "check", "limited"))
 	conn := must.Get(net.Dial("tcp", s.httpAddress()))(t)

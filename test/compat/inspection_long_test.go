@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"syscall"
 	"testing"
 
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
-	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
@@ -33,9 +31,7 @@ func TestLongReleasedProxyFailsClosedOnTheFirewall(t *testing.T) {
 	install(t, bin, released(t, build.LatestRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
 	s.config.Envoy = programs.Envoy(t)
 	in := s.start(t, bin)
-	install(t, bin, programs.Dir(t), "aether-controller")
-	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
-	wait.Until(t, "the released controller exits", func() bool { return !instance.Alive(old) }, patiently)
+	replaceController(t, in, bin)
 	s.addRoute(t, in, "after-upgrade")
 
 	get := func(name string) int {

@@ -4,13 +4,11 @@ package compat_test
 
 import (
 	"net/http"
-	"syscall"
 	"testing"
 
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/authserver"
-	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
@@ -54,9 +52,7 @@ func TestLongReleasedProxyKeepsLoginsAndTokens(t *testing.T) {
 	await(user, "app", 200)
 	logins := issuer.Calls("/authorize")
 
-	install(t, bin, programs.Dir(t), "aether-controller")
-	old := must.Get(in.Signal("controller", syscall.SIGTERM))(t)
-	wait.Until(t, "the released controller exits", func() bool { return !instance.Alive(old) }, patiently)
+	replaceController(t, in, bin)
 	must.Get(in.Write("new.yaml", fixture.ProtectedRoute("new", `jwt: {providers: [{`+keys+`}], allowPreflights: true}`)))(t)
 	await(user, "new", 503)
 	await(user, "api", 200)
