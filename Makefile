@@ -158,12 +158,12 @@ bench: build envoy cluster-programs ## run benchmarks (needs nginx and micromamb
 
 .PHONY: bench-page
 bench-page: ## measure all figures of docs/performance.md in one run, and replace the plots (needs root, nginx and micromamba)
-	@$(MAKE) bench BASELINE=0.3.0 BENCHFLAGS='-only proxy,tls,auth,policy,standalone -rounds 3 -plots docs/images/performance'
-	@$(MAKE) bench BASELINE=0.3.0 BENCHFLAGS='-only standalone -rounds 1 -largest 20000 -gateway-policy'
-	@$(MAKE) bench BASELINE=0.3.0 BENCHFLAGS='-only routes,rest,fleet -resting 30s'
+	@$(MAKE) bench BASELINE=latest BENCHFLAGS='-only proxy,tls,auth,policy,standalone -rounds 3 -plots docs/images/performance'
+	@$(MAKE) bench BASELINE=latest BENCHFLAGS='-only standalone -rounds 1 -largest 20000 -gateway-policy'
+	@$(MAKE) bench BASELINE=latest BENCHFLAGS='-only routes,rest,fleet -resting 30s'
 	@$(MAKE) bench-node
 	@$(call on-new-cluster,bench-mesh)
-	@$(MAKE) bench BASELINE=0.3.0 BENCHFLAGS='-only release,ingress'
+	@$(MAKE) bench BASELINE=latest BENCHFLAGS='-only release,ingress'
 
 .PHONY: bench-node
 bench-node: build envoy component-programs ## part of bench: compare a mesh node's memory and idle CPU with the latest release (needs root)

@@ -69,7 +69,7 @@ func main() {
   scale       a node in a mesh of 50,000 pods and a registrar in one of 10,000, and both at one tenth (needs root)`)
 	flag.StringVar(&o.cluster, "cluster", "", "directory of a test cluster with Aether installed (default: start an API server and local processes)")
 	flag.IntVar(&o.writers, "writers", 4, "number of concurrent MeshConfig edits in a storm")
-	flag.StringVar(&o.baseline, "baseline", "", "version or git revision to compare with (default: the first release; release: the latest)")
+	flag.StringVar(&o.baseline, "baseline", "", "version, git revision or \"latest\" to compare with (default: the first release; release: the latest)")
 	flag.StringVar(&o.sides, "sides", allSides, "release: comma-separated sides to run")
 	flag.StringVar(&o.cases, "cases", allCases, "release: comma-separated cases to run")
 	flag.IntVar(&o.routes, "routes", existing, "routes, edits: number of existing routes")
@@ -113,6 +113,9 @@ func runAll(ctx context.Context, o options) error {
 	all := "standalone,collector,proxy,tls,routes,edits,ingress,release,memory,burst,rest,meshconfig,fleet,scale"
 	if o.baseline != "" {
 		all = "standalone,routes,policy"
+	}
+	if o.baseline == "latest" {
+		o.baseline = build.LatestRelease().Version
 	}
 	o.release = cmp.Or(o.baseline, build.LatestRelease().Version)
 	o.baseline = cmp.Or(o.baseline, build.FirstRelease().Version)
