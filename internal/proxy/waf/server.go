@@ -86,9 +86,9 @@ func New(c Config) (*Server, error) {
 
 // Process decides about one request. Envoy lets a request pass if its stream ends without an error, so Process
 // returns nil only after it has sent a verdict.
-func (s *Server) Process(stream processv3.ExternalProcessor_ProcessServer) error {
+func (s *Server) Process(call processv3.ExternalProcessor_ProcessServer) error {
 	value := func(key string) string {
-		return strings.Join(metadata.ValueFromIncomingContext(stream.Context(), key), "")
+		return strings.Join(metadata.ValueFromIncomingContext(call.Context(), key), "")
 	}
 	settings, err := firewall.ParseSettings(value(firewall.SettingsKey))
 	if err != nil {
@@ -98,13 +98,13 @@ func (s *Server) Process(stream processv3.ExternalProcessor_ProcessServer) error
 	if err != nil {
 		return s.fail(fmt.Errorf("read the size of the backlog: %w", err))
 	}
-	body := &bodyStream{ExternalProcessor_ProcessServer: stream, backlogs: s.backlogs, backlog: backlog}
+	stream := &bodyStream{ExternalProcessor_ProcessServer: call, backlogs: s.backlogs, backlog: backlog}
 	first, err := stream.Recv()
 	if err != nil {
 		return err
 	}
 	r := newRequest(settings, value(firewall.ProtocolKey), first.GetRequestHeaders())
-	v, err := s.inspect(body, r, proto.Size(first))
+	v, err := s.inspect(stream, r, proto.Size(first))
 	switch {
 	case errors.Is(err, errOverloaded) && r.Enforce:
 		v = verdict{result: firewall.Overloaded, status: http.StatusServiceUnavailable}
@@ -123,7 +123,7 @@ func (s *Server) Process(stream processv3.ExternalProcessor_ProcessServer) error
 	if err != nil || v.status != 0 {
 		return err
 	}
-	return r.handBack(body)
+	return r.handBack(stream)
 }
 
 // inspect reads the body and runs the rules, within the share of the request's namespace.

@@ -44,6 +44,8 @@ func comparedRequests() map[string]request {
 		"GET with a chunked body":   {target: "/", contentType: formType, body: "a=1", chunked: true},
 		"a chunked form":            {method: "POST", target: "/", contentType: formType, body: "a=1", chunked: true},
 		"Expect":                    {method: "POST", target: "/", contentType: formType, body: "a=1", header: "Expect: 100-continue"},
+		"the JSON key profile":      post(jsonType, `{"profile": 1}`),
+		"Git":                       {method: "POST", target: "/shop.git/git-upload-pack", contentType: "application/x-git-upload-pack-request", body: "0000"},
 		"no content type":           post("", "a=1"),
 		"plain text":                post("text/plain", "hello"),
 		"malformed JSON":            post(jsonType, `{"a":`),
@@ -98,6 +100,7 @@ var differences = map[string]string{
 	"multipart blue cotton shirt":    "..N.",
 	"multipart c2hpcnQgYW5kIHNob2Vz": "..NN",
 	"multipart shirt":                "..NN",
+	"the JSON key profile":           "...N",
 }
 
 func TestLongFirewallDecidesLikeModSecurity(t *testing.T) {

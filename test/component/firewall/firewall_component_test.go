@@ -4,7 +4,6 @@ package firewall_test
 
 import (
 	"crypto/rand"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -57,6 +56,9 @@ func (r *rig) checkDecisions(t *testing.T, client http.RoundTripper, origin stri
 		"a page":                        {"shop", request{target: "/?q=shirt"}, 200},
 		"a deletion":                    {"shop", request{method: "DELETE", target: "/orders/1"}, 200},
 		"JSON":                          {"shop", order, 200},
+		"keys that resemble files":      {"shop", post(jsonType, `{"profile": {"history": [{"env": 1}]}}`), 200},
+		"a file as a key":               {"shop", post(jsonType, `{"a": {".bash_history": 1}}`), 403},
+		"a file under such a key":       {"shop", post(jsonType, `{"profile": ".bash_history"}`), 403},
 		"JSON without a length":         {"shop", streamed(order, false), 200},
 		"JSON with a trailer":           {"shop", streamed(order, true), 411},
 		"an upload":                     {"shop", large, 200},
@@ -145,7 +147,8 @@ func (r *rig) awaitTapped(t *testing.T, client http.RoundTripper, route, want st
 
 // The backend does not speak gRPC, so it fails as a processor.
 func (r *rig) checkSkippedProcessor(t *testing.T, client http.RoundTripper) {
-	r.serve(t, "broken", http.NotFound, fmt.Sprintf(exception, "optional", "mode: Disabled}, processor: {backendRef: {name: broken, port: 80}, failOpen: true")[3:])
+	r.serve(t, "broken", http.NotFound,
+		inspectedRoute("optional", "firewall: {mode: Disabled}, processor: {backendRef: {name: broken, port: 80}, failOpen: true}"))
 	r.awaitTapped(t, client, "optional", "[the processor failed and was skipped]")
 }
 

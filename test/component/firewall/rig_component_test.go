@@ -61,7 +61,7 @@ func newRig(t testing.TB, routes map[string]string) *rig {
 	key := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must.Get(x509.MarshalPKCS8PrivateKey(pair.Key))(t)})
 	text := fmt.Appendf(nil, string(must.Get(os.ReadFile("testdata/gateway.yaml"))(t)), backend.Port, certificate, key)
 	for name, firewall := range routes {
-		text = fmt.Appendf(text, exception, name, firewall)
+		text = fmt.Appendf(text, "---%s", inspectedRoute(name, "firewall: {"+firewall+"}"))
 	}
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "gateway.yaml"), text, 0o600))
 	r.Instance = must.Get(instance.Start(t.Context(), instance.Config{
@@ -76,7 +76,9 @@ func newRig(t testing.TB, routes map[string]string) *rig {
 	return r
 }
 
-const exception = `---
+// inspectedRoute returns a route for the host NAME.test, and its InspectionPolicy.
+func inspectedRoute(name, inspections string) string {
+	return fmt.Sprintf(`
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata: {name: %[1]s}
@@ -85,8 +87,9 @@ spec: {parentRefs: [{name: web}], hostnames: [%[1]s.test], rules: [{backendRefs:
 apiVersion: config.aether.io/v1
 kind: InspectionPolicy
 metadata: {name: %[1]s}
-spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: %[1]s}], firewall: {%[2]s}}
-`
+spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: %[1]s}], %[2]s}
+`, name, inspections)
+}
 
 // ServeHTTP is the backend. It echoes upgrades and gRPC streams, and answers other requests with a digest of the body.
 func (r *rig) ServeHTTP(w http.ResponseWriter, q *http.Request) {
