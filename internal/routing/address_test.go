@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/yaml"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -205,7 +207,8 @@ func TestAuthPolicyReportsItsDroppedAddresses(t *testing.T) {
 	r.apply(objectsOf(t, sliceWith("bad", "FQDN", "127.0.0.9"), `{kind: AuthPolicy, metadata: {name: check}, spec: {
   targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: route}], external: {protocol: HTTP, backendRef: {name: shop, port: 80}}}}`)...)
 	status := r.statuses[object.Key{Kind: object.AuthPolicy, Namespace: "shop", Name: "check"}].Value.(*gatewayv1.PolicyStatus)
-	if got := status.Ancestors[0].Conditions[0].Message; r.sharedProxiesHave("127.0.0.9") || !strings.Contains(got, "127.0.0.9 in EndpointSlice bad") {
-		t.Errorf("the address is in use, or the policy does not report it: %q", got)
+	got := apimeta.FindStatusCondition(status.Ancestors[0].Conditions, condition.Endpoints)
+	if r.sharedProxiesHave("127.0.0.9") || got == nil || !strings.Contains(got.Message, "127.0.0.9 in EndpointSlice bad") {
+		t.Errorf("the address is in use, or the policy does not report it: %v", got)
 	}
 }

@@ -2,7 +2,6 @@ package routing
 
 import (
 	"bytes"
-	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -50,15 +49,6 @@ func TestClientSecretReachesOnlyTheProxiesThatUseIt(t *testing.T) {
 	}
 	if holders != 2 || removed != 3 {
 		t.Errorf("%d resources have the client secret, and %d secrets are removed with the policy; want 2 and 3", holders, removed)
-	}
-}
-
-func TestAuthPolicyReportsAServiceWithoutEndpoints(t *testing.T) {
-	r := newReplica(t)
-	r.apply(readManifests(t, "testdata/auth-policy.in.yaml")...)
-	status := r.statuses[object.Key{Kind: object.AuthPolicy, Namespace: "shop", Name: "login"}].Value.(*gatewayv1.PolicyStatus)
-	if got := status.Ancestors[0].Conditions[0].Message; strings.Count(got, "Service auth/login port 80 has no endpoints") != 1 {
-		t.Errorf("Accepted has the message %q", got)
 	}
 }
 

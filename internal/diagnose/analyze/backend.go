@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/diagnose/failure"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 )
@@ -54,7 +55,8 @@ func (a *analysis) explainBackends() map[object.Key]bool {
 }
 
 func (a *analysis) isKnownBackend(r reference) bool {
-	return r.To.Kind == object.Service && !r.Parent && !a.stubs[r.To] && (isRoute(r.From.Kind) || r.From.Kind == object.Ingress)
+	calls := isRoute(r.From.Kind) || r.From.Kind == object.Ingress || routing.IsRoutePolicy(r.From.Kind)
+	return calls && r.To.Kind == object.Service && !r.Parent && !a.stubs[r.To]
 }
 
 // backendOf returns the reference that a finding is about. An Ingress has one reference for all paths with the same backend.

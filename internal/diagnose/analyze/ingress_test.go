@@ -58,8 +58,13 @@ func theVerdicts(t *testing.T) []analyze.Finding {
 func TestIngressVerdicts(t *testing.T) {
 	const (
 		external = "---\n{apiVersion: v1, kind: Service, metadata: {name: shop}, spec: {type: ExternalName, externalName: shop.example.org, ports: [{name: http, port: 80}]}}\n"
-		class    = "---\n{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: public}, spec: {controller: %s}}\n"
-		route    = "---\n{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: new}, spec: {parentRefs: [{name: web}], hostnames: [shop.example.com], rules: [{backendRefs: [{name: shop, port: 80}]}]}}\n"
+		idle     = `---
+{apiVersion: v1, kind: Service, metadata: {name: login}, spec: {ports: [{port: 4180}]}}
+---
+{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: login, labels: {kubernetes.io/service-name: login}}, addressType: IPv4, endpoints: []}
+`
+		class = "---\n{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: public}, spec: {controller: %s}}\n"
+		route = "---\n{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: new}, spec: {parentRefs: [{name: web}], hostnames: [shop.example.com], rules: [{backendRefs: [{name: shop, port: 80}]}]}}\n"
 	)
 	nginx := func(annotations ...string) string { return anIngress("shop", "nginx", annotations...) }
 	for name, c := range map[string]struct{ in, verdicts, codes string }{
@@ -72,6 +77,8 @@ func TestIngressVerdicts(t *testing.T) {
 		"a check in the namespace":       {nginx("auth-url: http://login:4180/auth"), "identical", ""},
 		"a check in another namespace":   {nginx("auth-url: http://login.auth.svc/auth"), "identical", ""},
 		"a check outside":                {nginx("auth-url: https://login.example.org/auth"), "different", "AET2307"},
+		"a check without endpoints":      {nginx("auth-url: http://login:4180/auth") + idle, "identical", "AET2106"},
+		"a firewall without a score":     {nginx(`enable-modsecurity: "true"`, `enable-owasp-core-rules: "true"`, "modsecurity-snippet: SecRuleRemoveById 949110"), "different", "AET2302 AET3352"},
 		"an external name":               {nginx() + external, "different", "AET2307"},
 		"an external name is refused":    {anIngress("shop", "aether") + anIngressClass("IngressNginx") + external, "unsupported", "AET2306"},
 		"an expired certificate":         {nginx() + aTLSSecret(t, "shop.example.com", -day), "identical", "AET1213"},

@@ -130,7 +130,9 @@ func (a *analysis) policy(k object.Key, list []metav1.Condition) {
 // routePolicy reports the problems of a policy on Gateways or routes, whose ancestors can differ.
 func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
 	for i, cause := range causes {
-		unresolved := func(c report.Cause) bool { return c.Type != cause.Type && c.Path == cause.Path }
+		unresolved := func(c report.Cause) bool {
+			return c.Type == string(gatewayv1.BackendTLSPolicyConditionResolvedRefs) && c.Path == cause.Path
+		}
 		assumed := func(r reference) bool { // the target is invalid, or may exist outside the input
 			return r.From == k && r.Path == cause.Path && (a.stubs[r.To] || a.objects[r.To] == nil && (a.rejected[r.To] || !a.wouldHave(r.To)))
 		}
@@ -141,6 +143,8 @@ func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
 			a.report(k, remarkCode(cause.Reason), cause.Path, "%s", cause.Message)
 		case slices.Contains(causes[:i], cause), slices.ContainsFunc(a.refs, assumed):
 		case cause.Type == string(gatewayv1.PolicyConditionAccepted) && slices.ContainsFunc(causes, unresolved): // ResolvedRefs explains it
+		case cause.Type == condition.Endpoints: // its reasons are those of routes
+			a.conditionOf(object.HTTPRoute, k, "spec", condition.False(cause.Type, cause.Reason, cause.Message))
 		default:
 			a.condition(k, cmp.Or(cause.Path, "spec"), metav1.Condition{Type: cause.Type, Status: metav1.ConditionFalse, Reason: cause.Reason, Message: cause.Message})
 		}

@@ -19,11 +19,14 @@ import (
 // backend gets no requests; there is no fallback to plaintext.
 const ReasonInvalidTLS gatewayv1.RouteConditionReason = "InvalidBackendTLSPolicy"
 
-// ReasonStrictMTLS is the reason of a route's Endpoints condition if a backend accepts only the mesh's
+// ReasonNoEndpoints is the reason of an Endpoints condition if a Service port has no ready endpoint.
+const ReasonNoEndpoints gatewayv1.RouteConditionReason = "NoEndpoints"
+
+// ReasonStrictMTLS is the reason of an Endpoints condition if a backend accepts only the mesh's
 // mutual TLS, but the Gateway reaches it in another way.
 const ReasonStrictMTLS gatewayv1.RouteConditionReason = "StrictMTLS"
 
-// ReasonEndpointsDropped is the reason of a route's Endpoints condition if the EndpointSlices of a backend list
+// ReasonEndpointsDropped is the reason of an Endpoints condition if the EndpointSlices of a backend list
 // addresses that must not be dialed.
 const ReasonEndpointsDropped gatewayv1.RouteConditionReason = "EndpointsDropped"
 

@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -148,6 +149,14 @@ func preferFamily(all []envoy.Address, family corev1.IPFamily) []envoy.Address {
 type Missing struct {
 	EmptyReason string // why there are no endpoints; empty if there are some
 	Dropped     string // the addresses that must not be dialed, and why; empty if there are none
+}
+
+// DroppedFrom returns the problem of a Service port with addresses that must not be dialed, if it has any.
+func (m Missing) DroppedFrom(k key.Service) condition.Problem {
+	if m.Dropped == "" {
+		return condition.Problem{}
+	}
+	return condition.Problemf(ReasonEndpointsDropped, "Service %s port %d: %s", k.Service, k.Port, m.Dropped)
 }
 
 // maxDropped limits the addresses that a message names.

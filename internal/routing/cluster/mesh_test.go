@@ -15,7 +15,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/routing/route"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -48,7 +48,7 @@ func translate(t *testing.T, mesh bool, replacements ...string) routing.Delta {
 func endpointProblems(d routing.Delta) (list []string) {
 	for _, s := range d.Statuses {
 		for _, c := range s.Causes {
-			if c.Type == string(route.ConditionEndpoints) {
+			if c.Type == condition.Endpoints {
 				list = append(list, c.Path+": "+c.Reason+": "+c.Message)
 			}
 		}

@@ -104,3 +104,8 @@ func condition(status metav1.ConditionStatus, kind, reason, message string) meta
 // Effective is the type of a condition that is present, and False, while part of an accepted route or
 // Gateway has no effect.
 const Effective = "config.aether.io/Effective"
+
+// Endpoints is the type of a condition that is present, and False, while a route or a policy uses a Service whose
+// endpoints are missing, dropped or unreachable, or while all weights of a rule are zero. The Gateway API requires
+// ResolvedRefs to be True in these cases, although requests may fail.
+const Endpoints = "config.aether.io/Endpoints"

@@ -31,8 +31,21 @@ type Result struct {
 
 // Verdict holds the problems of a policy on one Gateway.
 type Verdict struct {
-	Rejected condition.Problem // for Accepted=False
-	Refs     condition.Problem // for ResolvedRefs=False
+	Rejected  condition.Problem // for Accepted=False
+	Refs      condition.Problem // for ResolvedRefs=False
+	Endpoints condition.Problem // for [condition.Endpoints]
+}
+
+// conditions returns the conditions for the Gateway. The message is that of Accepted=True.
+func (v Verdict) conditions(message string) []metav1.Condition {
+	list := []metav1.Condition{
+		condition.TrueUnless(v.Rejected, gatewayv1.PolicyConditionAccepted, gatewayv1.PolicyReasonAccepted, message),
+		condition.TrueUnless(v.Refs, gatewayv1.BackendTLSPolicyConditionResolvedRefs, gatewayv1.BackendTLSPolicyReasonResolvedRefs, "every reference is resolved"),
+	}
+	if !v.Endpoints.IsZero() {
+		list = append(list, condition.False(condition.Endpoints, v.Endpoints.Reason, v.Endpoints.Message))
+	}
+	return list
 }
 
 // ServiceVerdict is the result for a Service in the mesh, which is its own ancestor.
@@ -105,11 +118,8 @@ func (a *Ancestors) Status(c *incremental.Node, k object.Key, r Result) *gateway
 			a.unlisted.Put(c, gw, k, struct{}{})
 			continue
 		}
-		v := r.Gateways[gw]
-		value.Ancestors = append(value.Ancestors, a.entry(Target{Object: gw.Object(object.Gateway)}, r.Generation,
-			condition.TrueUnless(v.Rejected, gatewayv1.PolicyConditionAccepted, gatewayv1.PolicyReasonAccepted, r.Message),
-			condition.TrueUnless(v.Refs, gatewayv1.BackendTLSPolicyConditionResolvedRefs, gatewayv1.BackendTLSPolicyReasonResolvedRefs, "every reference is resolved"),
-		))
+		conditions := r.Gateways[gw].conditions(r.Message)
+		value.Ancestors = append(value.Ancestors, a.entry(Target{Object: gw.Object(object.Gateway)}, r.Generation, conditions...))
 	}
 	for _, s := range r.Services[:min(len(r.Services), MaxAncestors-len(value.Ancestors))] {
 		message := r.Message + "; it applies to callers in the mesh, and not to Gateways"

@@ -37,9 +37,11 @@ func (g Gateway) Causes() []Cause {
 // Causes returns the fields behind the failed conditions of the ListenerSet's listeners.
 func (s ListenerSet) Causes() []Cause { return listenerCauses(s.Sections, nil) }
 
-// PolicyCauses returns the fields behind a policy's Accepted and ResolvedRefs conditions.
-func PolicyCauses(rejected, refs condition.Problem) []Cause {
-	return slices.Concat(cause(gatewayv1.PolicyConditionAccepted, rejected), cause(gatewayv1.BackendTLSPolicyConditionResolvedRefs, refs))
+// PolicyCauses returns the fields behind a policy's conditions.
+func PolicyCauses(rejected, refs, endpoints condition.Problem) []Cause {
+	return slices.Concat(
+		cause(gatewayv1.PolicyConditionAccepted, rejected), cause(gatewayv1.BackendTLSPolicyConditionResolvedRefs, refs), cause(condition.Endpoints, endpoints),
+	)
 }
 
 func (g Gateway) parametersPath() string {

@@ -27,6 +27,7 @@ type ingressBinding struct {
 	Addresses []string       // replace those of the Gateway, unless empty
 	Causes    []report.Cause // those that do not depend on other routes or on endpoints
 	Fields    []string       // for each of Compiled.Weighted
+	Called    []key.Service  // the Service ports that its own policies call
 	TLS       []HostTLS
 }
 
@@ -127,7 +128,7 @@ func (p ingressParents) bindIngress(c *incremental.Node, o *networkingv1.Ingress
 	for _, finding := range x.expander.Findings() {
 		x.report(finding)
 	}
-	b.Ingress.Causes = x.causes
+	b.Ingress.Causes, b.Ingress.Called = x.causes, x.called
 }
 
 func (p ingressParents) publish(c *incremental.Node, k object.Key, b *binding) {

@@ -36,6 +36,7 @@ type ingressCompiler struct {
 	expander expansion.Expander
 	causes   []report.Cause
 	reported map[report.Cause]bool
+	called   []key.Service
 }
 
 func (p ingressParents) newCompiler(c *incremental.Node, o *networkingv1.Ingress, gw key.Name, parent Parent) *ingressCompiler {
@@ -166,6 +167,15 @@ func (x *ingressCompiler) applyPolicies(site IngressSite, list []expansion.Rule,
 		Inline:       func(rule string) []routepolicy.Inline { return inline[rule] },
 		AnswersFirst: func(rule int) bool { return list[rule].AnswersFirst },
 	}, out.Set)
+	for _, warning := range out.Warnings {
+		x.report(warning.At("metadata.annotations"))
+	}
+	for _, call := range out.Calls {
+		own := list[call.Rule].Owner.Namespace == x.key.Namespace
+		if own && !slices.Contains(x.called, call.Service) {
+			x.called = append(x.called, call.Service)
+		}
+	}
 	for _, u := range out.Unusable {
 		rule := &list[u.Rule]
 		setting, why := u.Setting()

@@ -47,7 +47,13 @@ func (r *Routes) IngressStatus(c *incremental.Node, k object.Key, state IngressS
 		for i, service := range b.Compiled.Weighted {
 			s.Causes = append(s.Causes, r.clusterIPCauses(c, service, b.Ingress.Fields[i])...)
 			if p := r.noEndpoints(c, b, service); !p.IsZero() {
-				s.Causes = append(s.Causes, report.Cause{Path: b.Ingress.Fields[i], Type: string(ConditionEndpoints), Problem: p.At("%s", b.Ingress.Fields[i])})
+				s.Causes = append(s.Causes, report.Cause{Path: b.Ingress.Fields[i], Type: condition.Endpoints, Problem: p.At("%s", b.Ingress.Fields[i])})
+			}
+		}
+		for _, service := range b.Ingress.Called {
+			p := r.config.Policies.Unreachable(c, service).At("metadata.annotations")
+			if !p.IsZero() {
+				s.Causes = append(s.Causes, report.Cause{Path: p.Field, Type: condition.Endpoints, Problem: p})
 			}
 		}
 		if len(required) > 0 {
@@ -90,7 +96,7 @@ func ingressConditions(rejected condition.Problem, causes []report.Cause) []meta
 	if p := of(gatewayv1.RouteConditionPartiallyInvalid); !p.IsZero() {
 		list = append(list, condition.True(gatewayv1.RouteConditionPartiallyInvalid, p.Reason, p.Message))
 	}
-	for _, conditionType := range []gatewayv1.RouteConditionType{ConditionEndpoints, condition.Effective} {
+	for _, conditionType := range []gatewayv1.RouteConditionType{condition.Endpoints, condition.Effective} {
 		if p := of(conditionType); !p.IsZero() {
 			list = append(list, condition.False(conditionType, p.Reason, p.Message))
 		}

@@ -16,14 +16,8 @@ import (
 	"aether.io/aether/internal/routing/store"
 )
 
-// ConditionEndpoints is present, and False, while a route sends requests to a Service without
-// endpoints or with dropped ones, or has a rule whose weights are all zero. The Gateway API requires
-// ResolvedRefs to be True in these cases, although requests may fail.
-const (
-	ConditionEndpoints gatewayv1.RouteConditionType   = "config.aether.io/Endpoints"
-	ReasonNoEndpoints  gatewayv1.RouteConditionReason = "NoEndpoints"
-	ReasonNoWeight     gatewayv1.RouteConditionReason = "NoWeight"
-)
+// ReasonNoWeight is the reason of a route's Endpoints condition if all weights of a rule are zero.
+const ReasonNoWeight gatewayv1.RouteConditionReason = "NoWeight"
 
 // Reasons of Accepted=False that the Gateway API does not define.
 const (
@@ -86,7 +80,7 @@ func (b *binding) conditions(own *rules, unreachable condition.Problem) []metav1
 		list = append(list, condition.True(gatewayv1.RouteConditionPartiallyInvalid, p.Reason, "Dropped Rule "+p.Message))
 	}
 	if !unreachable.IsZero() {
-		list = append(list, condition.False(ConditionEndpoints, unreachable.Reason, unreachable.Message))
+		list = append(list, condition.False(condition.Endpoints, unreachable.Reason, unreachable.Message))
 	}
 	var warnings []condition.Problem
 	for _, w := range own.Warnings {
@@ -98,7 +92,7 @@ func (b *binding) conditions(own *rules, unreachable condition.Problem) []metav1
 	return list
 }
 
-// unreachable returns the problem for [ConditionEndpoints], if there is one.
+// unreachable returns the problem for [condition.Endpoints], if there is one.
 func (r *Routes) unreachable(c *incremental.Node, b *binding, own *rules) condition.Problem {
 	if !b.served() {
 		return condition.Problem{}
@@ -113,7 +107,7 @@ func (r *Routes) unreachable(c *incremental.Node, b *binding, own *rules) condit
 		if slices.Contains(own.Weighted, service) {
 			continue
 		}
-		if p := dropped(service, r.parentKind(b).missing(c, service)); !p.IsZero() { // such as a mirror
+		if p := r.parentKind(b).missing(c, service).DroppedFrom(service); !p.IsZero() { // such as a mirror
 			list = append(list, p)
 		}
 	}
@@ -130,23 +124,15 @@ func (r *Routes) noEndpoints(c *incremental.Node, b *binding, k key.Service) con
 	missing := r.parentKind(b).missing(c, k)
 	why := missing.EmptyReason
 	if why == "" && b.Parent.Kind != object.Service {
-		return r.config.Clusters.Get(c, k).Refused.And(dropped(k, missing))
+		return r.config.Clusters.Get(c, k).Refused.And(missing.DroppedFrom(k))
 	}
 	if why == "" {
-		return dropped(k, missing)
+		return missing.DroppedFrom(k)
 	}
 	if b.Layer4 != nil {
-		return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so its share of the traffic is rejected: %s", k.Service, k.Port, why)
+		return condition.Problemf(backend.ReasonNoEndpoints, "Service %s port %d has no endpoints, so its share of the traffic is rejected: %s", k.Service, k.Port, why)
 	}
-	return condition.Problemf(ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, b.rules().Protocol.UnavailableStatus(), why)
-}
-
-// dropped returns the problem of a Service port with addresses that must not be dialed, if it has any.
-func dropped(k key.Service, missing backend.Missing) condition.Problem {
-	if missing.Dropped == "" {
-		return condition.Problem{}
-	}
-	return condition.Problemf(backend.ReasonEndpointsDropped, "Service %s port %d: %s", k.Service, k.Port, missing.Dropped)
+	return condition.Problemf(backend.ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, b.rules().Protocol.UnavailableStatus(), why)
 }
 
 // appendBackendCauses attributes backend problems to the fields that cause them. The first parent
@@ -157,7 +143,7 @@ func (r *Routes) appendBackendCauses(c *incremental.Node, causes []report.Cause,
 		service, problem := r.parentKind(b).resolve(c, k, b, &gatewayv1.BackendRef{BackendObjectReference: ref.To}, ref.Use)
 		cause := report.Cause{Path: ref.Path, Type: string(gatewayv1.RouteConditionResolvedRefs), Problem: problem}
 		if problem.IsZero() {
-			cause.Type, cause.Problem = string(ConditionEndpoints), r.noEndpoints(c, b, service)
+			cause.Type, cause.Problem = condition.Endpoints, r.noEndpoints(c, b, service)
 		}
 		same := func(other report.Cause) bool { return other.Path == cause.Path && other.Type == cause.Type }
 		if !cause.IsZero() && !slices.ContainsFunc(causes, same) {

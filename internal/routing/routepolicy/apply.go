@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/cluster"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -55,7 +56,11 @@ type Rules struct {
 	Referenced   []key.Service        // the Service ports that the policies reference
 	// Footprint estimates the bytes of Envoy memory that the policies' filters use for each virtual host.
 	Footprint int64
-	Unusable  []Unusable // the inline policies that make requests fail
+
+	// An inline policy has no status, so its route reports these.
+	Unusable []Unusable // the policies that make requests fail
+	Calls    []Call
+	Warnings []condition.Problem // without a field
 }
 
 // Reach reports whether a policy targets a route, its parent or that parent's Gateway, or one of their sections,
@@ -179,8 +184,8 @@ func (a *application) cachedPlan(k planKey, rule int) plan {
 	a.plans[k] = p
 	for _, e := range p.policies {
 		a.Referenced = append(a.Referenced, e.Referenced...)
-		if e.Inline && e.Denies && !k.http2 {
-			a.Unusable = append(a.Unusable, Unusable{rule, e.Invalid.And(e.Refs)})
+		if e.Inline && !k.http2 { // The plan without http2 always comes first.
+			a.recordInline(rule, e)
 		}
 	}
 	return p

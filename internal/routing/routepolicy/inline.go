@@ -10,6 +10,7 @@ import (
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
+	"aether.io/aether/internal/routing/key"
 )
 
 // Inline is a policy that a route carries itself, as an Ingress does in its annotations. It takes the place of a
@@ -46,6 +47,26 @@ type Options struct {
 type Unusable struct {
 	Rule int
 	condition.Problem
+}
+
+// Call is a Service port that an inline policy of a rule calls.
+type Call struct {
+	Rule    int
+	Service key.Service
+}
+
+func (a *application) recordInline(rule int, e effective) {
+	if e.Denies {
+		a.Unusable = append(a.Unusable, Unusable{rule, e.Invalid.And(e.Refs)})
+		return
+	}
+	for _, s := range e.Backends {
+		a.Calls = append(a.Calls, Call{rule, s})
+	}
+	for _, warning := range e.Warnings {
+		warning.Field = ""
+		a.Warnings = append(a.Warnings, warning)
+	}
 }
 
 // compileInline returns the inline policy of the resolver's kind, if there is one.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -49,7 +49,8 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 			v, known := out.Gateways[gw]
 			if !known {
 				of := p.compiled.Get(c, usage{k, gw})
-				v, out.Message = verdict(of), p.noteEmptyServices(c, out.Message, of.Backends)
+				v = verdict(of)
+				v.Endpoints = p.Unreachable(c, of.Backends...)
 				v.Rejected = v.Rejected.And(p.overflow(c, usage{k, gw}))
 				if len(out.Gateways) == 0 { // they are the same for every Gateway
 					out.Gaps = append(out.Gaps, of.Warnings...)
@@ -90,21 +91,20 @@ func unprotected(t policy.Target, listeners []string) condition.Problem {
 	return condition.Problem{Message: fmt.Sprintf("the policy does not protect the TLS, TCP and UDP listeners of %s (%s)", t, names)}
 }
 
-// noteEmptyServices extends a message with the Services that a policy calls and that lack endpoints.
-func (p *Policies) noteEmptyServices(c *incremental.Node, message string, services []key.Service) string {
+// Unreachable returns the problem for [condition.Endpoints] of a policy that calls the Service ports, if there is one.
+func (p *Policies) Unreachable(c *incremental.Node, services ...key.Service) condition.Problem {
+	var list []condition.Problem
 	for _, s := range services {
-		missing, note := p.config.Clusters.Get(c, s).Missing, ""
-		if missing.EmptyReason != "" {
-			note = fmt.Sprintf("; Service %s port %d has no endpoints, so requests that need it fail", s.Service, s.Port)
+		of := p.config.Clusters.Get(c, s)
+		problem := of.Refused.And(of.DroppedFrom(s))
+		if of.EmptyReason != "" {
+			problem = condition.Problemf(backend.ReasonNoEndpoints, "Service %s port %d has no endpoints, so the proxy's calls to it fail: %s", s.Service, s.Port, of.EmptyReason)
 		}
-		if missing.Dropped != "" {
-			note += fmt.Sprintf("; Service %s port %d: %s", s.Service, s.Port, missing.Dropped)
-		}
-		if !strings.Contains(message, note) {
-			message += note
+		if !problem.IsZero() {
+			list = append(list, problem)
 		}
 	}
-	return message
+	return condition.Combine(list)
 }
 
 func (p *Policies) conflict(c *incremental.Node, k object.Key, t policy.Target) condition.Problem {

@@ -3,8 +3,9 @@ statuses:
   AuthPolicy/shop/login:
     ancestors:
       "Gateway shop/web":
-        - "Accepted=True Accepted: the policy is attached; Service auth/login port 80 has no endpoints, so requests that need it fail"
+        - "Accepted=True"
         - "ResolvedRefs=True"
+        - "config.aether.io/Endpoints=False NoEndpoints: Service auth/login port 80 has no endpoints, so the proxy's calls to it fail: no EndpointSlice in its namespace has the label kubernetes.io/service-name=login"
   AuthPolicy/shop/no-grant:
     ancestors:
       "Gateway shop/web":

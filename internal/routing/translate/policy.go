@@ -41,7 +41,7 @@ func (tr *translator) reportPolicies(kind object.Kind, evaluate func(*incrementa
 		}
 		s := report.Status{Key: k, Generation: entry.Generation, UID: entry.UID, Value: tr.ancestors.Status(c, k, result)}
 		for _, v := range result.Verdicts() {
-			s.Causes = append(s.Causes, report.PolicyCauses(v.Rejected, v.Refs)...)
+			s.Causes = append(s.Causes, report.PolicyCauses(v.Rejected, v.Refs, v.Endpoints)...)
 		}
 		for _, gap := range result.Gaps {
 			s.Causes = append(s.Causes, report.Cause{Path: gap.Field, Type: report.NoEffect, Problem: gap})

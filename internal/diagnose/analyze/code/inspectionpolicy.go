@@ -24,6 +24,7 @@ func inspectionPolicies() []Code {
 			ID: FirewallExcludesScoring, Severity: Warning, Title: "a firewall excludes a rule that computes the score",
 			Meaning: "Most rules only add to a score, and rule 949110 rejects the request. Without it, or without the rules that set up the score, attacks pass with the result allowed.",
 			Fix:     "Exclude the rules that matched, which aetherctl tap and the access log name.",
+			From:    []Condition{{Kind: object.Ingress, Reason: "ExcludesScoring"}},
 		},
 	}
 }

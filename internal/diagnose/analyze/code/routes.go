@@ -115,7 +115,7 @@ func routes() []Code {
 		},
 		{
 			ID: NoEndpoints, Severity: Warning, Title: "a backend has no endpoint",
-			Meaning: "The Service port has no ready endpoints. Requests to it get 503 (UNAVAILABLE for a GRPCRoute).",
+			Meaning: "The Service port has no ready endpoints. Requests to it get 503 (UNAVAILABLE for a GRPCRoute). If a policy calls the Service, the requests that need it fail, or skip a check that has failOpen.",
 			Fix:     "Check that the pods are ready, match the Service's selector and declare a named targetPort. A Service without a selector needs an EndpointSlice.",
 			From:    []Condition{{route, "config.aether.io/Endpoints", ""}},
 		},
