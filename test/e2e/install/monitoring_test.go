@@ -41,8 +41,8 @@ spec: {selector: {app: shop}, ports: [{port: 80, targetPort: 81}]}
 
 var (
 	selectorPattern = regexp.MustCompile(`(\w+)\{release_namespace=[^}]*\}`)
-	// Only a mesh of several clusters exports these metrics.
-	multiClusterMetric = regexp.MustCompile(`^aether_registrar_(etcd|cluster)_`)
+	// These metrics need a mesh of several clusters, or a store for rate limits.
+	optionalMetric = regexp.MustCompile(`^aether_registrar_(etcd|cluster)_|^aether_rate_limit_unshared_proxies$`)
 )
 
 func (r *rig) checkMonitoring() {
@@ -79,7 +79,7 @@ func (r *rig) checkRules(p prometheus, rules []monitoring.Rule) {
 	for _, rule := range rules {
 		_, err := p.query(rule.Expr)
 		for _, selector := range selectorPattern.FindAllStringSubmatch(rule.Expr, -1) {
-			if metric := selector[1]; !multiClusterMetric.MatchString(metric) {
+			if metric := selector[1]; !optionalMetric.MatchString(metric) {
 				err = errors.Join(err, p.hasData("count_over_time("+metric+"[1h])"))
 			}
 		}
