@@ -35,6 +35,7 @@ const (
 
 // quicClient is one HTTP/3 connection, or the failure to open it.
 type quicClient struct {
+	t    testing.TB
 	conn *quic.Conn
 	http *http3.ClientConn
 }
@@ -44,12 +45,14 @@ func (w *rig) dialQUIC(port uint32, config *tls.Config) quicClient {
 	config.NextProtos = []string{http3.NextProtoH3}
 	ctx, cancel := context.WithTimeout(w.t.Context(), waitTimeout)
 	defer cancel()
-	conn, err := quic.DialAddr(ctx, fmt.Sprintf("127.0.0.1:%d", port+w.offset), config, &quic.Config{HandshakeIdleTimeout: waitTimeout})
+	// Without its own pings, the client would close a connection that has had no request for 30 s.
+	transport := &quic.Config{HandshakeIdleTimeout: waitTimeout, KeepAlivePeriod: 5 * time.Second}
+	conn, err := quic.DialAddr(ctx, fmt.Sprintf("127.0.0.1:%d", port+w.offset), config, transport)
 	if err != nil {
 		w.t.Logf("port %d, server name %s: %v", port, config.ServerName, err)
 		return quicClient{}
 	}
-	c := quicClient{conn, new(http3.Transport).NewClientConn(conn)}
+	c := quicClient{w.t, conn, new(http3.Transport).NewClientConn(conn)}
 	w.t.Cleanup(c.close)
 	return c
 }
@@ -76,6 +79,7 @@ func (c quicClient) get(host string, headers ...string) string {
 	}
 	resp, err := c.http.RoundTrip(req)
 	if err != nil {
+		c.t.Logf("HTTP/3 to %s: %v", host, err)
 		return refused
 	}
 	defer resp.Body.Close()
