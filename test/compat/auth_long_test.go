@@ -14,7 +14,6 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
-	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -31,12 +30,7 @@ spec:
 // The controller is replaced under a running proxy, as in a cluster. The connections that were open before
 // keep the listener of 0.1.0, which has no policy filters, but they use the new routes.
 func TestLongReleasedProxyNeverServesAProtectedRoute(t *testing.T) {
-	bin := t.TempDir()
-	install(t, bin, released(t, build.FirstRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
-	s := newStandalone(t)
-	// Envoy closes the connections of a replaced listener after the drain time.
-	s.config.Envoy, s.config.Args = programs.Envoy(t), []string{"--drain=10m"}
-	in := s.start(t, bin)
+	s, in, bin := startRelease(t, build.FirstRelease())
 
 	dial := func() net.Conn {
 		conn := must.Get(net.Dial("tcp", s.httpAddress()))(t)

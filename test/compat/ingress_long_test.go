@@ -10,15 +10,11 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
-	"aether.io/aether/test/framework/programs"
 )
 
 // The release ignored these annotations. Its proxy must keep serving their Ingresses under a newer controller.
 func TestLongReleasedProxyKeepsServingIngresses(t *testing.T) {
-	bin, s := t.TempDir(), newStandalone(t)
-	install(t, bin, released(t, build.LatestRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
-	s.config.Envoy = programs.Envoy(t)
-	in := s.start(t, bin)
+	s, in, bin := startRelease(t, build.LatestRelease())
 	const check, local = "auth-url=http://shop.default.svc.cluster.local/", "whitelist-source-range=127.0.0.0/8"
 	const users = "---\n{apiVersion: v1, kind: Secret, metadata: {name: users}, stringData: {auth: 'ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g='}}\n"
 	must.Get(in.Write("ingresses.yaml", ingressClass+users+

@@ -11,7 +11,6 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/must"
-	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -27,10 +26,7 @@ spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: %[
 
 // The proxy of 0.3.0 has no firewall, but has another processor on the same socket.
 func TestLongReleasedProxyFailsClosedOnTheFirewall(t *testing.T) {
-	bin, s := t.TempDir(), newStandalone(t)
-	install(t, bin, released(t, build.LatestRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
-	s.config.Envoy = programs.Envoy(t)
-	in := s.start(t, bin)
+	s, in, bin := startRelease(t, build.LatestRelease())
 	replaceController(t, in, bin)
 	s.addRoute(t, in, "after-upgrade")
 

@@ -10,17 +10,14 @@ import (
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/authserver"
 	"aether.io/aether/test/framework/must"
-	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
 // A proxy of 0.2.0 has no auth service. Under this controller, it enforces the policies that it could before, and
 // denies the requests of the others.
 func TestLongReleasedProxyKeepsLoginsAndTokens(t *testing.T) {
-	bin, s := t.TempDir(), newStandalone(t)
-	install(t, bin, released(t, build.FirstMeshRelease()).bin, "aetherctl", "aether-proxy", "aether-controller")
-	s.config.Envoy = programs.Envoy(t)
-	in, issuer := s.start(t, bin), fixture.StartProvider(t, "127.0.0.1")
+	s, in, bin := startRelease(t, build.FirstMeshRelease())
+	issuer := fixture.StartProvider(t, "127.0.0.1")
 	const keys = `issuer: "http://login.test", keys: {remote: {url: "http://login.test/keys", backendRef: {name: login, port: 80}}}`
 	const claims = `requiredClaims: [{claim: sub, values: [user]}]`
 	must.Get(in.Write("login.yaml", issuer.Manifest+fixture.ProtectedRoute("api", `jwt: {providers: [{`+keys+`}], `+claims+`}`)+

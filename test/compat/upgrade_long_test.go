@@ -19,6 +19,16 @@ func TestLongStandaloneUpgradeFromEarlierReleases(t *testing.T) {
 	}
 }
 
+// startRelease runs the programs of a release from the directory bin.
+func startRelease(t *testing.T, from build.Release) (s standalone, in *instance.Instance, bin string) {
+	t.Helper()
+	bin, s = t.TempDir(), newStandalone(t)
+	install(t, bin, released(t, from).bin, "aetherctl", "aether-proxy", "aether-controller")
+	// A newer controller replaces the listeners. Without a drain time, Envoy would cut the requests in progress.
+	s.config.Envoy, s.config.Args = programs.Envoy(t), []string{"--drain=10m"}
+	return s, s.start(t, bin), bin
+}
+
 // replaceController upgrades the controller under a running proxy, as in a cluster. It returns when the released
 // controller has exited, because that would serve new routes without the policies that it does not know.
 func replaceController(t *testing.T, in *instance.Instance, bin string) {
