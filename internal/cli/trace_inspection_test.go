@@ -18,10 +18,7 @@ func TestInspectionsInTraceAndAnalyze(t *testing.T) {
 		processor = "processor: {backendRef: {name: a, port: 80}}"
 		external  = "{apiVersion: v1, kind: Service, metadata: {name: far}, spec: {type: ExternalName, externalName: far.example.com, ports: [{port: 80}]}}"
 		other     = "{apiVersion: v1, kind: Service, metadata: {name: a, namespace: b}, spec: {ports: [{port: 80}]}}"
-		idle      = `{apiVersion: v1, kind: Service, metadata: {name: idle}, spec: {ports: [{port: 80}]}}
----
-{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: idle, labels: {kubernetes.io/service-name: idle}}, addressType: IPv4, ports: [{port: 80}], endpoints: []}`
-		old = `{apiVersion: gateway.envoyproxy.io/v1alpha1, kind: EnvoyExtensionPolicy, metadata: {name: old},
+		old       = `{apiVersion: gateway.envoyproxy.io/v1alpha1, kind: EnvoyExtensionPolicy, metadata: {name: old},
   spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: a}], extProc: [{}]}}`
 	)
 	converted := strings.Replace(policy("Gateway", processor), "name: gateway", "name: new, annotations: {config.aether.io/migrated-from: 'envoy-gateway:EnvoyExtensionPolicy/default/old'}", 1)
@@ -34,9 +31,9 @@ func TestInspectionsInTraceAndAnalyze(t *testing.T) {
 		"a second processor":         {web, policy("Gateway", "binding: true, "+processor) + own(processor), "can have only one processor"},
 		"a wrong port":               {web, own("processor: {backendRef: {name: a, port: 81}}"), "500"},
 		"failing open":               {web, own("processor: {backendRef: {name: a, port: 81}, failOpen: true}"), "is skipped"},
-		"no endpoints":               {web, own("processor: {backendRef: {name: idle, port: 80}}") + idle, "500 from the proxy: the processor of InspectionPolicy/default/httproute fails: backend default/idle:80 has no endpoints"},
-		"an idle processor":          {"analyze", own("processor: {backendRef: {name: idle, port: 80}}") + idle, "AET2106"},
-		"no endpoints, failing open": {web, own("processor: {backendRef: {name: idle, port: 80}, failOpen: true}") + idle, "requests pass without the processor"},
+		"no endpoints":               {web, own("processor: {backendRef: {name: idle, port: 80}}") + idleService, "500 from the proxy: the processor of InspectionPolicy/default/httproute fails: backend default/idle:80 has no endpoints"},
+		"an idle processor":          {"analyze", own("processor: {backendRef: {name: idle, port: 80}}") + idleService, "AET2106"},
+		"no endpoints, failing open": {web, own("processor: {backendRef: {name: idle, port: 80}, failOpen: true}") + idleService, "requests pass without the processor"},
 		"no score":                   {"analyze", own("firewall: {mode: Enforce, excludedRules: [{id: 942100}, {id: 949110}]}"), "AET3352"},
 		"no grant":                   {"analyze", own("processor: {backendRef: {name: a, namespace: b, port: 80}}") + other, "ReferenceGrant"},
 		"an external name":           {"analyze", own("processor: {backendRef: {name: far, port: 80}}") + external, "AET3351"},

@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/internal/routing/routepolicy"
 	"aether.io/aether/internal/routing/table"
 )
 
@@ -252,18 +253,27 @@ func (a *attempt) inlinePolicy(rule selectedRule, p route.AppliedPolicy) Policy 
 	if out.Object != p.Target.String() {
 		out.Target = p.Target.String()
 	}
+	inline, of := a.findInline(p, rule)
+	if inline.Policy == nil {
+		return out
+	}
+	if of.Options.Pages != nil {
+		a.note("if the status is in custom-http-errors, the client gets the status of the error page instead")
+	}
+	out.Detail += ": " + describeSettings(without(specFields(inline.Policy), p.Omitted), of.Fields)
+	return out
+}
+
+// findInline returns an inline policy and the variant of the rule that has it, or zero values.
+func (a *attempt) findInline(p route.AppliedPolicy, rule selectedRule) (routepolicy.Inline, expansion.Rule) {
 	for _, r := range a.expandedRules(rule.Entry) {
 		for _, inline := range ingress.Inline(r.Policies) {
 			if inline.Key == p.Policy {
-				if r.Options.Pages != nil {
-					a.note("if the status is in custom-http-errors, the client gets the status of the error page instead")
-				}
-				out.Detail += ": " + describeSettings(without(specFields(inline.Policy), p.Omitted), r.Fields)
-				return out
+				return inline, r
 			}
 		}
 	}
-	return out
+	return routepolicy.Inline{}, expansion.Rule{}
 }
 
 // expandedRules returns the variants of an entry's rule on the listener. Those with the same kind of action come first.

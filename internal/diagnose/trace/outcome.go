@@ -71,9 +71,9 @@ func (a *attempt) outcome(rule selectedRule, action simulate.Action) Outcome {
 	o := Outcome{Status: action.Status, Location: action.Location}
 	name, _ := routename.Parse(action.Route)
 	ofIngress := rule.Origin.Kind == object.Ingress
-	switch failed := a.processorFailure(rule); {
-	case failed != "" && !isPreflight(action):
-		o = Outcome{Status: 500, Message: failed}
+	switch {
+	case a.failedCall.Status != 0:
+		o = a.failedCall
 	case action.Cluster != "":
 		var empty string
 		if o, empty = a.backend(rule.service(action.Cluster)); empty != "" {

@@ -36,6 +36,8 @@ func (a *attempt) addPolicies(rule selectedRule) {
 			a.noteInspections(p, rule)
 		case p.RedirectsFirst:
 			a.note("the rule only redirects to HTTPS, so %s asks for no credentials here", out.Object)
+		case p.Policy.Kind == object.AuthPolicy && !denied:
+			a.callCheck(p, rule)
 		}
 	}
 	site := routepolicy.Site{Route: rule.Origin, Listener: key.Section{Parent: a.listener.Parent(), Section: a.listener.Name}, Gateway: a.gateway.Name}
@@ -48,6 +50,15 @@ func (a *attempt) addPolicies(rule selectedRule) {
 			}
 		}
 	}
+}
+
+// sourceOf returns the object of a policy, or the one that stands for the annotations of an Ingress.
+func (a *attempt) sourceOf(p route.AppliedPolicy, rule selectedRule) routepolicy.Inline {
+	if !p.Inline {
+		return routepolicy.Inline{Key: p.Policy, Policy: a.in.Objects[p.Policy]}
+	}
+	inline, _ := a.findInline(p, rule)
+	return inline
 }
 
 // addLosingPolicy records a policy if one of its own targets is among those of the rule, which are ordered

@@ -77,6 +77,8 @@ type attempt struct {
 	backends  map[string]key.Service // by Outcome.Backend
 	routed    []key.Service          // the backends of the routes of a Service
 
+	// failedCall is the response if a policy of the selected rule needs a Service that has no endpoints.
+	failedCall Outcome
 	// missedPaths holds the matches whose path the request fails.
 	missedPaths []*table.Entry
 	// rival is another route with the same host and path as the selected match.
