@@ -2,7 +2,6 @@ package trace
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 
 	"k8s.io/utils/ptr"
@@ -37,9 +36,9 @@ func (a *attempt) callCheck(p route.AppliedPolicy, rule selectedRule) {
 	case policy.Spec.Satisfy == configv1.AuthSatisfyAny:
 		a.note("the request must pass another check, because %s", message)
 	case source.Options.StatusOnly:
-		a.failedCall = Outcome{Status: http.StatusInternalServerError, Message: message}
+		a.failedCall = Outcome{Status: 500, Message: message}
 	default:
-		a.failedCall = Outcome{Status: http.StatusServiceUnavailable, Message: message}
+		a.failedCall = Outcome{Status: 503, Message: message}
 	}
 }
 
@@ -47,7 +46,7 @@ func (a *attempt) callCheck(p route.AppliedPolicy, rule selectedRule) {
 func (a *attempt) asksForCORS() bool {
 	r := a.request.http
 	has := func(header string) bool { return len(r.Values(header)) > 0 }
-	return r.Method == http.MethodOptions && has("origin") && has("access-control-request-method") && !has("upgrade")
+	return r.Method == "OPTIONS" && has("origin") && has("access-control-request-method") && !has("upgrade")
 }
 
 // callProcessor records the effect of a processor, as far as the endpoints of its Service decide it.
@@ -59,6 +58,6 @@ func (a *attempt) callProcessor(p route.AppliedPolicy, spec *configv1.Processor)
 	case spec.FailOpen:
 		a.note("requests pass without the processor, because its %s", empty)
 	case a.failedCall.Status == 0: // Checks precede the processor.
-		a.failedCall = Outcome{Status: http.StatusInternalServerError, Message: fmt.Sprintf("the processor of %s fails: %s", policyName(p), empty)}
+		a.failedCall = Outcome{Status: 500, Message: fmt.Sprintf("the processor of %s fails: %s", policyName(p), empty)}
 	}
 }
