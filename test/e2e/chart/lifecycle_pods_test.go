@@ -174,13 +174,18 @@ func TestPodsLongRenderedAndApplied(t *testing.T) {
 	if _, err := r.Cluster.Kubectl(r.Context(), manifest, "apply", "--server-side", "-f", "-"); err != nil {
 		t.Fatal(err)
 	}
+	// kubectl co-owns every field until an uninstall. That would cause conflicts in later tests, also after a failure.
+	defer func() {
+		helmDo(r, append([]string{"install", release.Name, chart(r), "--take-ownership", "--force-conflicts", "--wait", "--timeout", release.Timeout.String()}, images...)...)
+		uninstall(r)
+	}()
 	settled(r)
+	if now := r.Address("web"); now != address {
+		t.Errorf("the Gateway's address is %s, want %s as before", now, address)
+	}
 	traffic.Start(t, address, host).Stop(t)
 	// Helm adopts existing objects only with --take-ownership.
 	if out, err := r.Release.Helm(r.Context(), append([]string{"install", release.Name, chart(r)}, images...)...); err == nil || !strings.Contains(err.Error(), "exists and cannot be imported") {
 		t.Errorf("Helm did not reject objects that it does not own: %v\n%s", err, out)
 	}
-	helmDo(r, append([]string{"install", release.Name, chart(r), "--take-ownership", "--force-conflicts", "--wait", "--timeout", release.Timeout.String()}, images...)...)
-	// kubectl still co-owns every field, which would cause conflicts in later tests.
-	uninstall(r)
 }
