@@ -38,6 +38,7 @@ func TestTraceExternalChecksWithoutEndpoints(t *testing.T) {
 		"a preflight":         {own(check), preflight, fails},
 		"an exempt preflight": {own(lenient), preflight, forwards},
 		"not a preflight":     {own(lenient), "-X OPTIONS", fails},
+		"an empty origin":     {own(lenient), "-X OPTIONS -H Origin: -H Access-Control-Request-Method:PUT", fails},
 		"a public route":      {own("public: true") + policy("AuthPolicy", "Gateway", check), "", forwards},
 		"a failing processor": {own(check) + policy("InspectionPolicy", "Gateway", "processor: {backendRef: {name: idle, port: 80}}"), "", fails},
 		"a replaced check":    {own("merge: true, external: {protocol: HTTP, backendRef: {name: a, port: 80}}") + policy("AuthPolicy", "Gateway", check), "", forwards},

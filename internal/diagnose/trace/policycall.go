@@ -8,6 +8,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/envoy/auth"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/routing/key"
 )
@@ -45,8 +46,13 @@ func (a *attempt) callCheck(p route.AppliedPolicy, rule selectedRule) {
 // asksForCORS reports whether allowPreflights exempts the request from a check.
 func (a *attempt) asksForCORS() bool {
 	r := a.request.http
-	has := func(header string) bool { return len(r.Values(header)) > 0 }
-	return r.Method == "OPTIONS" && has("origin") && has("access-control-request-method") && !has("upgrade")
+	return auth.IsPreflight(r.Method, func(name string) string {
+		values := r.Values(name)
+		if len(values) == 0 {
+			return ""
+		}
+		return values[0]
+	})
 }
 
 // callProcessor records the effect of a processor, as far as the endpoints of its Service decide it.

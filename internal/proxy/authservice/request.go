@@ -99,10 +99,7 @@ func (r *request) normalizeScheme(scheme string, d *auth.Decision) {
 	}
 }
 
-func (r *request) isPreflight() bool {
-	return r.Method == http.MethodOptions && r.header.Get("origin") != "" && r.header.Get("access-control-request-method") != "" &&
-		r.header.Get("upgrade") == ""
-}
+func (r *request) isPreflight() bool { return auth.IsPreflight(r.Method, r.header.Get) }
 
 // mayNavigate reports whether the client could show a login page. Scripts, images and WebSockets cannot.
 func (r *request) mayNavigate() bool {
