@@ -26,6 +26,15 @@ func serving(t *testing.T) (r *pods.Rig, address string) {
 	return r, address
 }
 
+// servesAgain checks that the Gateway of [serving] has kept its address, and answers there.
+func servesAgain(t *testing.T, r *pods.Rig, address string) {
+	t.Helper()
+	if now := r.Address("web"); now != address {
+		t.Errorf("the Gateway's address is %s, want %s as before", now, address)
+	}
+	traffic.Start(t, address, host).Stop(t)
+}
+
 // settled waits until the controller and shared proxies have rolled out and their old pods are gone.
 func settled(r *pods.Rig) {
 	r.Helper()
@@ -155,10 +164,7 @@ func TestPodsLongReinstallReusesRetainedObjects(t *testing.T) {
 		t.Errorf("the default MeshConfig has %q, want 7", now)
 	}
 	enroll(r)
-	if now := r.Address("web"); now != address {
-		t.Errorf("the Gateway's address is %s, want %s as before", now, address)
-	}
-	traffic.Start(t, address, host).Stop(t)
+	servesAgain(t, r, address)
 }
 
 // The output of "helm template" works when applied with kubectl, and Helm can adopt it later.
@@ -180,10 +186,7 @@ func TestPodsLongRenderedAndApplied(t *testing.T) {
 		uninstall(r)
 	}()
 	settled(r)
-	if now := r.Address("web"); now != address {
-		t.Errorf("the Gateway's address is %s, want %s as before", now, address)
-	}
-	traffic.Start(t, address, host).Stop(t)
+	servesAgain(t, r, address)
 	// Helm adopts existing objects only with --take-ownership.
 	if out, err := r.Release.Helm(r.Context(), append([]string{"install", release.Name, chart(r)}, images...)...); err == nil || !strings.Contains(err.Error(), "exists and cannot be imported") {
 		t.Errorf("Helm did not reject objects that it does not own: %v\n%s", err, out)
