@@ -9,6 +9,7 @@
 //	                                                      authservice ◄──► Envoy workers
 //	                                                      waf ◄──────────► Envoy workers
 //	                                                      shed ──────────► Envoy workers
+//	                                                      linger ◄───────► Envoy workers
 //
 // Package core supplies the components that the mesh agent also uses. This package does not start Envoy,
 // read flags or environment variables, or use the Kubernetes API.
@@ -68,7 +69,8 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	if p.drain, err = drain.New(drain.Config{
-		Envoy: p.Admin, Absent: envoyadmin.ErrAbsent, Frozen: p.Liveness.Frozen, Timing: c.Drain, Log: c.Log, Registerer: c.Metrics,
+		Envoy: drainingEnvoy{p.Admin, p}, Absent: envoyadmin.ErrAbsent, Frozen: p.Liveness.Frozen, Reset: p.ResetConnections,
+		Timing: c.Drain, Log: c.Log, Registerer: c.Metrics,
 		OnChange: func(s drain.State) {
 			p.Journal.Add(time.Now(), journal.State, "drain: "+s.Phase.String(), s)
 		},

@@ -116,6 +116,10 @@ func New(c Config) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	linger, err := c.lingerCluster()
+	if err != nil {
+		return nil, err
+	}
 	overload, err := c.overloadManager()
 	if err != nil {
 		return nil, err
@@ -128,7 +132,7 @@ func New(c Config) ([]byte, error) {
 	m := &bootstrapv3.Bootstrap{
 		Node:            &corev3.Node{Id: c.NodeID, Cluster: c.Cluster},
 		Admin:           &bootstrapv3.Admin{Address: wire.Pipe(c.AdminSocket, adminMode), IgnoreGlobalConnLimit: true},
-		StaticResources: &bootstrapv3.Bootstrap_StaticResources{Clusters: []*clusterv3.Cluster{xds}, Listeners: listeners},
+		StaticResources: &bootstrapv3.Bootstrap_StaticResources{Clusters: []*clusterv3.Cluster{xds, linger}, Listeners: listeners},
 		DynamicResources: &bootstrapv3.Bootstrap_DynamicResources{
 			AdsConfig: adsStream(),
 			CdsConfig: wire.ADS(0),
@@ -166,11 +170,11 @@ func New(c Config) ([]byte, error) {
 	return stableJSON(m)
 }
 
-// localListeners returns the listeners for probes and for shedding.
+// localListeners returns the listeners for probes and for Envoy's sockets.
 func (c Config) localListeners() ([]*listenerv3.Listener, error) {
 	listeners, err := c.probeListeners()
-	if err != nil || c.MemoryLimit == 0 {
-		return listeners, err
+	if err != nil {
+		return nil, err
 	}
 	shed, err := c.shedListener()
 	return append(listeners, shed), err

@@ -131,6 +131,7 @@ func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_HTTP_DOWNSTREAM_CONNECTION_IDLE, 2*time.Second),
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_TRANSPORT_SOCKET_CONNECT, 2*time.Second),
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_HTTP_DOWNSTREAM_STREAM_IDLE, 10*time.Second),
+		shorten(overloadv3.ScaleTimersOverloadActionConfig_HTTP_DOWNSTREAM_STREAM_FLUSH, 10*time.Second),
 	}})
 	return &overloadv3.OverloadManager{
 		RefreshInterval:     durationpb.New(heapRefresh),

@@ -16,10 +16,13 @@ import (
 
 const shedName = "aether_shed"
 
+//go:embed syscalls.lua
+var syscallsScript string
+
 //go:embed sockets.lua
 var socketsScript string
 
-// ShedSocket returns the path at which an Envoy with a memory limit lists and aborts its sockets.
+// ShedSocket returns the path at which Envoy lists, shares and aborts its sockets.
 func ShedSocket(adminSocket string) string {
 	return filepath.Join(filepath.Dir(adminSocket), "shed.sock")
 }
@@ -27,7 +30,7 @@ func ShedSocket(adminSocket string) string {
 // shedListener returns the listener at ShedSocket, which keeps answering during an overload.
 func (c Config) shedListener() (*listenerv3.Listener, error) {
 	var p wire.Packer
-	script := p.Pack(&luav3.Lua{DefaultSourceCode: wire.Text(socketsScript)})
+	script := p.Pack(&luav3.Lua{DefaultSourceCode: wire.Text(syscallsScript + socketsScript)})
 	manager := &hcmv3.HttpConnectionManager{
 		StatPrefix: shedName, CodecType: hcmv3.HttpConnectionManager_HTTP1,
 		RouteSpecifier: &hcmv3.HttpConnectionManager_RouteConfig{RouteConfig: &routev3.RouteConfiguration{}},

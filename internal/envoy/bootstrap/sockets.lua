@@ -1,61 +1,19 @@
--- Lists and aborts Envoy's own TCP sockets (ADR 0041). Package envoyadmin describes the results.
---
---   GET /sockets?FD  returns one page of sockets, from a file descriptor on.
---   POST /abort      takes lines of the form FD:COOKIE.
---
--- The constants and layouts are those of Linux on amd64 and arm64.
-local SOL_SOCKET, SO_MEMINFO, SO_COOKIE = 1, 55, 57
-local IPPROTO_TCP, TCP_INFO, TCP_LISTEN = 6, 11, 10
+-- Serves Envoy's own TCP sockets to the process next to it (ADRs 0041 and 0100). It continues syscalls.lua.
+-- envoyadmin.SocketClient describes the requests and their results.
 
 -- A page keeps the worker busy for a few milliseconds.
 local PAGE = 4096
 -- A socket is only counted if its buffers and all that it has received are smaller than this.
 local LIGHT = 16384
 
-local ffi, size, info, memory, cookie, address
-
--- Runs with the first request, so that an Envoy without the FFI still starts.
-local function declare()
-  ffi = require("ffi")
-  ffi.cdef([[
-    int getsockopt(int fd, int level, int name, void *value, uint32_t *size);
-    int getsockname(int fd, void *address, uint32_t *size);
-    int connect(int fd, const void *address, uint32_t size);
-    int dup(int fd);
-    int close(int fd);
-  ]])
-  size = ffi.new("uint32_t[1]")
-  cookie = ffi.new("uint64_t[1]")
-  address = ffi.new("uint8_t[16]")
-  memory = ffi.new("struct { int32_t rmem_alloc, rcvbuf, wmem_alloc, sndbuf, fwd_alloc, wmem_queued; }")
-  info = ffi.new([[struct {
-    uint8_t state, unused1[43];
-    uint32_t last_data_sent, last_ack_sent, last_data_recv, unused2[16];
-    uint64_t bytes_acked, bytes_received;
-    uint32_t segs_out, segs_in, notsent_bytes;
-  }]])
-end
-
-local function read(fd, level, name, value)
-  size[0] = ffi.sizeof(value)
-  return ffi.C.getsockopt(fd, level, name, value, size) == 0
-end
-
-local function cookie_of(fd)
-  return read(fd, SOL_SOCKET, SO_COOKIE, cookie) and tonumber(cookie[0]) or 0
-end
-
-local function port_of(fd)
-  size[0] = ffi.sizeof(address)
-  ffi.C.getsockname(fd, address, size)
-  return address[2] * 256 + address[3]
-end
-
-local function descriptors()
-  local status = assert(io.open("/proc/self/status"))
-  local text = status:read("*a")
-  status:close()
-  return tonumber(text:match("FDSize:%s*(%d+)"))
+-- Visits one page of descriptors. Returns the first one of the next page, or 0.
+local function scan(first, visit)
+  local limit = descriptors()
+  local after = math.min(first + PAGE, limit)
+  for fd = first, after - 1 do
+    visit(fd)
+  end
+  return after < limit and after or 0
 end
 
 -- Another worker can reuse the descriptor at any time. The cookie is read first, so that a new connection
@@ -70,50 +28,98 @@ local function inspect(fd, page)
   page.count = page.count + 1
   page.memory = page.memory + bytes
   if info.state == TCP_LISTEN then
-    table.insert(page.ports, port_of(fd))
+    table.insert(page.ports, port_of(fd, ffi.C.getsockname))
   elseif bytes >= LIGHT or info.bytes_received >= LIGHT then
     table.insert(page.sockets, string.format(
       '{"fd":%d,"cookie":%d,"port":%d,"memory":%d,"unread":%d,"unsent":%d,"sent":%d,"received":%d,"sentAgo":%d,"receivedAgo":%d}',
-      fd, id, port_of(fd), bytes, memory.rmem_alloc, info.notsent_bytes,
+      fd, id, port_of(fd, ffi.C.getsockname), bytes, memory.rmem_alloc, info.notsent_bytes,
       tonumber(info.bytes_acked), tonumber(info.bytes_received), info.last_data_sent, info.last_data_recv))
   end
 end
 
 local function list(first)
   local page = {count = 0, memory = 0, ports = {}, sockets = {}}
-  local limit = descriptors()
-  local after = math.min(first + PAGE, limit)
-  for fd = first, after - 1 do
-    inspect(fd, page)
-  end
+  local next_fd = scan(first, function(fd) inspect(fd, page) end)
   return string.format('{"next":%d,"count":%d,"memory":%d,"ports":[%s],"sockets":[%s]}',
-    after < limit and after or 0, page.count, page.memory, table.concat(page.ports, ","), table.concat(page.sockets, ","))
+    next_fd, page.count, page.memory, table.concat(page.ports, ","), table.concat(page.sockets, ","))
 end
 
--- Connecting to AF_UNSPEC resets a connection and frees its buffers. The descriptor stays open until Envoy
--- handles the reset. The duplicate cannot change between the check of the cookie and the reset.
-local function abort(fd, id)
-  local duplicate = ffi.C.dup(fd)
-  if duplicate < 0 then
-    return false
+-- Returns a test for sockets that have one of the ports at the end that get_name selects.
+local function has_port(ports, get_name)
+  local wanted = {}
+  for port in ports:gmatch("%d+") do
+    wanted[tonumber(port)] = true
   end
-  local result = -1
-  if cookie_of(duplicate) == id then
-    ffi.fill(address, ffi.sizeof(address))
-    result = ffi.C.connect(duplicate, address, ffi.sizeof(address))
-  end
-  ffi.C.close(duplicate)
-  return result == 0
+  return function(fd) return wanted[port_of(fd, get_name)] end
 end
 
-local function abort_all(sockets)
-  local count = 0
+-- Returns the connections that pass a test.
+local function find(first, test)
+  local found = {}
+  local next_fd = scan(first, function(fd)
+    if not test(fd) then
+      return
+    end
+    local id = cookie_of(fd)
+    local peer = peer_of(fd)
+    -- The descriptor may have been reused before the cookie was read.
+    local matches = peer and test(fd) and read(fd, IPPROTO_TCP, TCP_INFO, info)
+    if matches then
+      table.insert(found, string.format('{"fd":%d,"cookie":%d,"peer":"%s"}', fd, id, peer))
+    end
+  end)
+  return string.format('{"next":%d,"sockets":[%s]}', next_fd, table.concat(found, ","))
+end
+
+-- Calls a function for each line of the form FD:COOKIE. Returns the cookies for which its result was true.
+local function filter(sockets, call)
+  local cookies = {}
   for fd, id in sockets:gmatch("(%d+):(%d+)") do
-    local aborted = abort(tonumber(fd), tonumber(id))
-    count = count + (aborted and 1 or 0)
+    local selected = call(tonumber(fd), tonumber(id))
+    if selected then
+      table.insert(cookies, id)
+    end
   end
-  return tostring(count)
+  return "[" .. table.concat(cookies, ",") .. "]"
 end
+
+local function change(sockets, action, argument)
+  return filter(sockets, function(fd, id)
+    local copy = duplicate(fd, id)
+    if not copy then
+      return false
+    end
+    local changed = action(copy, argument)
+    ffi.C.close(copy)
+    return changed
+  end)
+end
+
+-- The receiver is a neighbor of this listener's socket, so a request cannot send the descriptors elsewhere.
+local function share(sockets, own_path)
+  local copies = {}
+  local cookies = filter(sockets, function(fd, id)
+    local copy = duplicate(fd, id)
+    copies[#copies + 1] = copy
+    return copy
+  end)
+  local sent = send_descriptors(own_path:match(".*/") .. "share.sock", copies)
+  for _, copy in ipairs(copies) do
+    ffi.C.close(copy)
+  end
+  return sent and cookies
+end
+
+local handlers = {
+  ["/sockets"] = list,
+  ["/connections"] = function(first) return find(first, peer_of) end,
+  ["/accepted"] = function(first, ports) return find(first, has_port(ports, ffi.C.getsockname)) end,
+  ["/connected"] = function(first, ports) return find(first, has_port(ports, ffi.C.getpeername)) end,
+  ["/closed"] = function(_, sockets) return filter(sockets, function(fd, id) return cookie_of(fd) ~= id end) end,
+  ["/abort"] = function(_, sockets) return change(sockets, abort) end,
+  ["/shrink"] = function(bytes, sockets) return change(sockets, fix_receive_buffer, bytes) end,
+  ["/share"] = function(_, sockets, request) return share(sockets, request:streamInfo():downstreamLocalAddress()) end,
+}
 
 -- After an error, the request reaches the router, which answers 404.
 function envoy_on_request(request)
@@ -121,11 +127,7 @@ function envoy_on_request(request)
     declare()
   end
   local path, query = request:headers():get(":path"):match("^([^?]*)%??(.*)")
-  if path == "/sockets" then
-    request:respond({[":status"] = "200"}, list(tonumber(query)))
-  elseif path == "/abort" then
-    local body = request:body()
-    local count = abort_all(body:getBytes(0, body:length()))
-    request:respond({[":status"] = "200"}, count)
-  end
+  local body = request:body()
+  local result = handlers[path](tonumber(query), body and body:getBytes(0, body:length()) or "", request)
+  request:respond({[":status"] = result and "200" or "503"}, result or "")
 end

@@ -12,14 +12,8 @@ type predicate = matchv3.Matcher_MatcherList_Predicate
 
 // onlyIf wraps a filter so that Envoy skips it for requests that do not meet the condition.
 func onlyIf(p *wire.Packer, condition *predicate, name string, filter wire.Message) *matchingv3.ExtensionWithMatcher {
-	skipOthers := &matchv3.Matcher_MatcherList{Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{
-		Predicate: wire.Not(condition),
-		OnMatch:   &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension("skip", &actionv3.SkipFilter{})}},
-	}}}
-	return &matchingv3.ExtensionWithMatcher{
-		ExtensionConfig: p.Extension(name, filter),
-		XdsMatcher:      &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: skipOthers}},
-	}
+	skip := &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension("skip", &actionv3.SkipFilter{})}}
+	return &matchingv3.ExtensionWithMatcher{ExtensionConfig: p.Extension(name, filter), XdsMatcher: wire.When(wire.Not(condition), skip)}
 }
 
 // pseudoHeader matches requests by the value of a pseudo-header. name omits the colon.

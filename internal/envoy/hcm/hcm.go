@@ -103,7 +103,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 	http1 := c.http1Options(&p)
 	replies := gatewayReplies()
 	replies.Mappers = append(replies.Mappers, c.nginxReplies(&p)...)
-	return &hcmv3.HttpConnectionManager{
+	m := &hcmv3.HttpConnectionManager{
 		CodecType:                     hcmv3.HttpConnectionManager_AUTO,
 		StatPrefix:                    statPrefix(c.Table),
 		RouteSpecifier:                &hcmv3.HttpConnectionManager_ScopedRoutes{ScopedRoutes: scopedRoutes(keyEnd)},
@@ -122,7 +122,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		ServerHeaderTransformation:   hcmv3.HttpConnectionManager_PASS_THROUGH,
 
 		StreamIdleTimeout:         wire.Timeout(c.StreamIdleTimeout),
-		StreamFlushTimeout:        durationpb.New(stalledClientTimeout),
+		StreamFlushTimeout:        durationpb.New(streamFlushTimeout),
 		RequestHeadersTimeout:     durationpb.New(requestHeadersTimeout),
 		MaxRequestHeadersKb:       c.MaxHeaders.KiB(),
 		CommonHttpProtocolOptions: c.commonOptions(),
@@ -130,7 +130,11 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		Http2ProtocolOptions:      c.http2Options(),
 		UpgradeConfigs:            c.upgradeConfigs(),
 		LocalReplyConfig:          replies,
-	}, p.Err()
+	}
+	if !c.QUIC {
+		closeAfterFlush(&p, m)
+	}
+	return m, p.Err()
 }
 
 // noInternalAddresses makes Envoy treat all clients as external, so that it never marks a request as

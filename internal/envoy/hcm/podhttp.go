@@ -76,7 +76,7 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 	}
 }
 
-// Filter returns the pod's connection manager as a network filter. Each pod has three, so they avoid regexes and CEL
+// Filter returns the pod's connection manager as a network filter. Each pod has five, so they avoid regexes and CEL
 // expressions, which take 4 to 9 KiB each in Envoy.
 func (p Pod) Filter() (*listenerv3.Filter, error) {
 	var pack wire.Packer
@@ -103,6 +103,7 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 		m.Http2ProtocolOptions.InitialStreamWindowSize = wrapperspb.UInt32(MeshRetryBuffer)
 		p.limitClientAge(m)
 	}
+	p.configureClose(&pack, m)
 	return pack.Filter(managerFilter, m), pack.Err()
 }
 

@@ -64,9 +64,12 @@ const (
 
 	requestHeadersTimeout = 10 * time.Second // from a request's first byte to the end of its headers
 
-	// stalledClientTimeout limits how long an HTTP/2 client may ignore a PING or the end of a complete
-	// response. It frees streams whose idle timeout is disabled.
+	// stalledClientTimeout limits how long an HTTP/2 client may ignore a PING. It frees streams whose idle timeout is disabled.
 	stalledClientTimeout = 5 * time.Minute
+
+	// streamFlushTimeout limits how long an HTTP/2 or HTTP/3 client may take for the buffered end of a response. Progress
+	// does not restart it. It is finite only so that an overload can shorten it.
+	streamFlushTimeout = 24 * time.Hour
 
 	maxConcurrentStreams = 100
 )

@@ -49,9 +49,9 @@ type callInputs struct {
 func byIdentity(identity, port *input) callInputs {
 	return callInputs{port: port, isCaller: func(principal string) *predicate {
 		if (mesh.Grant{Principal: principal}).IsPrefix() {
-			return matches(identity, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: principal}})
+			return wire.Matches(identity, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: principal}})
 		}
-		return matches(identity, exact(principal))
+		return wire.Matches(identity, exact(principal))
 	}}
 }
 

@@ -12,7 +12,6 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
-	httpinspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/http_inspector/v3"
 	sniv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/sni_dynamic_forward_proxy/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
@@ -59,7 +58,7 @@ type egressListener struct {
 
 func (p Pod) egress(b *builder, role string) *listenerv3.Listener {
 	e, port, wait := egressListener{p, b, role}, uint32(mesh.EgressWebPort), webWait
-	inspectors := []*listenerv3.ListenerFilter{b.tlsInspector(), b.listenerFilter("envoy.filters.listener.http_inspector", &httpinspectorv3.HttpInspector{})}
+	inspectors := []*listenerv3.ListenerFilter{b.tlsInspector(), b.httpInspector()}
 	if role == egressOther {
 		port, wait = mesh.EgressPort, otherWait
 		for _, f := range inspectors {
@@ -115,11 +114,15 @@ func dialOriginalPort() *valuev3.FilterStateValue {
 	return wire.FilterState(dynamicPortKey, "", "%DOWNSTREAM_LOCAL_PORT%")
 }
 
-func (e egressListener) chains() []*listenerv3.FilterChain {
-	manager, err := e.side(hcm.Allowed).EgressFilter()
+func (e egressListener) requests(name string, side hcm.Pod) *listenerv3.FilterChain {
+	manager, err := side.EgressFilter()
 	e.b.Check(err)
+	return &listenerv3.FilterChain{Name: name, Filters: []*listenerv3.Filter{e.setState(e.b, append(e.routeState(), dialOriginalPort())...), manager}}
+}
+
+func (e egressListener) chains() []*listenerv3.FilterChain {
 	chains := []*listenerv3.FilterChain{
-		{Name: httpChain, Filters: []*listenerv3.Filter{e.setState(e.b, append(e.routeState(), dialOriginalPort())...), manager}},
+		e.requests(httpChain, e.side(hcm.Allowed)), e.requests(http2Chain, onlyHTTP2(e.side(hcm.Allowed))),
 		e.stream(deniedChain, hcm.Denied, noCluster, hcm.EgressState("")),
 	}
 	if len(e.Egress.Audits) > 0 {
@@ -201,7 +204,8 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 			byAddress = append(byAddress, b.rule(wire.AllOf(atPort, e.isTo(ranges...)), addressChain(d)))
 		}
 	}
-	m := matcherList(slices.Concat(rules, []*rule{b.rule(e.isHTTP(), httpChain)}, bySNI, []*rule{b.rule(e.hasSNI(wire.MatcherRegex(`\C+`)), deniedChain)}, byAddress)...)
+	byVersion := []*rule{b.rule(b.isH2C(), http2Chain), b.rule(e.isHTTP1(), httpChain)}
+	m := matcherList(slices.Concat(rules, byVersion, bySNI, []*rule{b.rule(e.hasSNI(wire.MatcherRegex(`\C+`)), deniedChain)}, byAddress)...)
 	m.OnNoMatch = b.UseChain(deniedChain)
 	return m
 }
@@ -222,26 +226,24 @@ func (e egressListener) sniRules(d mesh.Outside, atPort *predicate) (rules []*ru
 }
 
 func (e egressListener) hasSNI(m *matchv3.StringMatcher) *predicate {
-	return matches(e.b.MatcherExtension("sni", &inputv3.ServerNameInput{}), m)
+	return wire.Matches(e.b.MatcherExtension("sni", &inputv3.ServerNameInput{}), m)
 }
 
-// isHTTP excludes HTTP/1.0 at other ports than the web ports. The inspector also reports it for the commands of
+// isHTTP1 excludes HTTP/1.0 at other ports than the web ports. The inspector also reports it for the commands of
 // text protocols, such as "GET key" of Redis.
-func (e egressListener) isHTTP() *predicate {
-	versions := `'(http/1\.1|h2c)'`
+func (e egressListener) isHTTP1() *predicate {
+	versions := `'http/1\.1'`
 	if e.role == egressWeb {
-		versions = `'(http/1\.[01]|h2c)'`
+		versions = `'http/1\.[01]'`
 	}
-	return wire.AllOf(
-		wire.Not(matches(e.b.MatcherExtension("transport", &inputv3.TransportProtocolInput{}), exact(tlsProtocol))),
-		matches(e.b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), wire.MatcherRegex(versions)))
+	return wire.AllOf(e.b.isPlaintext(), wire.Matches(e.b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), wire.MatcherRegex(versions)))
 }
 
 // isTo matches the original destination. It skips IPv6 ranges in a pod without IPv6, whose kernel may lack it.
 func (e egressListener) isTo(ranges ...netip.Prefix) *predicate {
 	in := e.b.MatcherExtension("address", &inputv3.DestinationIPInput{})
 	if ranges = slices.DeleteFunc(ranges, func(r netip.Prefix) bool { return r.Addr().Is6() && !e.hasIPv6() }); len(ranges) == 0 {
-		return matches(in, exact(noChain))
+		return wire.Matches(in, exact(noChain))
 	}
 	return e.b.InRanges(in, ranges, egressOther)
 }

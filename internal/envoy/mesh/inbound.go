@@ -21,6 +21,7 @@ import (
 // The names of the inbound filter chains. Selecting noChain, which does not exist, closes the connection.
 const (
 	httpChain   = "http"
+	http2Chain  = "http2" // see [hcm.Pod.HTTP2]
 	deniedChain = "denied"
 	relayChain  = "relay"
 	noChain     = "none"
@@ -82,11 +83,11 @@ func (p Pod) selectChain(b *builder) *matchv3.Matcher {
 	serverName := b.MatcherExtension("sni", &inputv3.ServerNameInput{})
 	alpn := b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{})
 	offers := func(protocol string) *predicate {
-		return matches(alpn, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: "'" + protocol + "'"}})
+		return wire.Matches(alpn, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: "'" + protocol + "'"}})
 	}
 	rules := []*rule{
-		b.rule(wire.Not(matches(serverName, wire.MatcherRegex(`[1-9][0-9]{0,4}`))), noChain),
-		b.rule(matches(serverName, wire.MatcherRegex(reservedPorts())), noChain),
+		b.rule(wire.Not(wire.Matches(serverName, wire.MatcherRegex(`[1-9][0-9]{0,4}`))), noChain),
+		b.rule(wire.Matches(serverName, wire.MatcherRegex(reservedPorts())), noChain),
 		b.rule(wire.Not(offers(mesh.ALPNTCP)), httpChain),
 	}
 	for _, port := range p.parsedPorts() {

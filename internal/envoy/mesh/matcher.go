@@ -22,14 +22,6 @@ func matcherList(rules ...*rule) *matchv3.Matcher {
 	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{Matchers: rules}}}
 }
 
-func matches(in *input, m *matchv3.StringMatcher) *predicate {
-	return &predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
-		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input: in, Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: m},
-		},
-	}}
-}
-
 func each[T any](values []T, to func(T) *predicate) (list []*predicate) {
 	for _, v := range values {
 		list = append(list, to(v))
@@ -60,5 +52,5 @@ func anyCase(value string) *matchv3.StringMatcher {
 }
 
 func isPort(in *input, port uint32) *predicate {
-	return matches(in, exact(strconv.Itoa(int(port))))
+	return wire.Matches(in, exact(strconv.Itoa(int(port))))
 }

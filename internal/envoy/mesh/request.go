@@ -47,7 +47,7 @@ func newRequestMatcher(b *builder) requestMatcher {
 	// Envoy denies a request if it comes to an input that the request lacks, as the certificate of a relayed one.
 	// Each rule therefore looks at the SNI first.
 	direct := byIdentity(b.MatcherExtension("san", &sslv3.UriSanInput{}), b.MatcherExtension("sni", &inputv3.ServerNameInput{}))
-	direct.anyPort = matches(direct.port, wire.MatcherRegex(`.+`))
+	direct.anyPort = wire.Matches(direct.port, wire.MatcherRegex(`.+`))
 	return requestMatcher{b: b, direct: direct, relayed: relayedCall(b), method: header(":method"), path: header(":path"), upgrade: header(hcm.ClientUpgradeHeader)}
 }
 
@@ -67,8 +67,8 @@ func (m requestMatcher) decide(r *mesh.Rules) *matchv3.Matcher {
 		requests = append(requests, one.Requests...)
 	}
 	if len(requests) > 0 {
-		otherUpgrade := wire.AllOf(matches(m.upgrade, wire.MatcherRegex(`\C+`)), wire.Not(matches(m.upgrade, anyCase("websocket"))))
-		only(wire.AnyOf(matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
+		otherUpgrade := wire.AllOf(wire.Matches(m.upgrade, wire.MatcherRegex(`\C+`)), wire.Not(wire.Matches(m.upgrade, anyCase("websocket"))))
+		only(wire.AnyOf(wire.Matches(m.method, exact("CONNECT")), otherUpgrade), mesh.Opaque)
 	}
 	if slices.ContainsFunc(requests, mesh.RequestMatch.ReadsPath) {
 		only(wire.AllOf(wire.Not(m.hasPath(plainPath)), wire.AnyOf(wire.Not(m.hasPath(mesh.WellFormedPath)), m.hasPath(mesh.AmbiguousPath))), mesh.MethodOnly)
@@ -124,7 +124,7 @@ func (m requestMatcher) mayMatch(list []mesh.RequestMatch, deny bool) *predicate
 			if p.Word() == "" {
 				return nil
 			}
-			return matches(m.path, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: p.Word()}, IgnoreCase: deny})
+			return wire.Matches(m.path, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: p.Word()}, IgnoreCase: deny})
 		})...)
 	})...)
 }
@@ -144,7 +144,7 @@ func (m requestMatcher) methods(names []string, anySpelling bool) []*predicate {
 	if anySpelling {
 		method = anyCase
 	}
-	return each(names, func(name string) *predicate { return matches(m.method, method(name)) })
+	return each(names, func(name string) *predicate { return wire.Matches(m.method, method(name)) })
 }
 
 func (m requestMatcher) paths(patterns []mesh.PathPattern, anySpelling bool) []*predicate {
@@ -155,11 +155,11 @@ func (m requestMatcher) paths(patterns []mesh.PathPattern, anySpelling bool) []*
 func (m requestMatcher) header(h mesh.HeaderMatch, deny bool) *predicate {
 	in := m.b.MatcherExtension("header", &matcherv3.HttpRequestHeaderMatchInput{HeaderName: hcm.ClientHeader(h.Name)})
 	has := func(patterns []mesh.HeaderPattern, possibly bool) *predicate {
-		value := matches(in, wire.MatcherRegex(h.Expression(patterns, possibly)))
+		value := wire.Matches(in, wire.MatcherRegex(h.Expression(patterns, possibly)))
 		if h.Name != mesh.HostHeader {
 			return value
 		}
-		wellFormed := matches(in, wire.MatcherRegex(mesh.WellFormedHost))
+		wellFormed := wire.Matches(in, wire.MatcherRegex(mesh.WellFormedHost))
 		if possibly {
 			return wire.AnyOf(value, wire.Not(wellFormed))
 		}
@@ -177,5 +177,5 @@ func (m requestMatcher) header(h mesh.HeaderMatch, deny bool) *predicate {
 
 // hasPath ignores the query. \C also matches bytes that are not UTF-8.
 func (m requestMatcher) hasPath(expression string) *predicate {
-	return matches(m.path, wire.MatcherRegex(`(?:`+expression+`)(?:\?\C*)?`))
+	return wire.Matches(m.path, wire.MatcherRegex(`(?:`+expression+`)(?:\?\C*)?`))
 }

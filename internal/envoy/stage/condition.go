@@ -50,7 +50,7 @@ func (c Chain) orElse(p *wire.Packer, other *matchv3.Matcher_OnMatch) *matchv3.M
 	}
 	condition := &wire.Predicate{}
 	p.Check(proto.Unmarshal(c.condition, condition))
-	m := when(condition, c.onMatch(p))
+	m := wire.When(condition, c.onMatch(p))
 	m.OnNoMatch = other
 	if c.otherwise != nil {
 		c.filters = c.otherwise
@@ -63,18 +63,12 @@ func (c Chain) orElse(p *wire.Packer, other *matchv3.Matcher_OnMatch) *matchv3.M
 // the data of an upgraded connection as one endless body. The connection manager has already removed the
 // Connection header from all other requests.
 func unlessUpgrade(p *wire.Packer, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
-	return when(notUpgrade(p), next)
+	return wire.When(notUpgrade(p), next)
 }
 
 func notUpgrade(p *wire.Packer) *wire.Predicate {
 	upgrade := &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: "upgrade"}, IgnoreCase: true}
 	return wire.Not(p.HasHeader("upgrade", "connection", upgrade))
-}
-
-func when(condition *wire.Predicate, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
-	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{
-		Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{Predicate: condition, OnMatch: next}},
-	}}}
 }
 
 func consult(m *matchv3.Matcher) *matchv3.Matcher_OnMatch {

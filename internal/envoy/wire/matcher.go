@@ -54,12 +54,28 @@ func Not(p *Predicate) *Predicate {
 
 // HasHeader is true if a request has a header with a matching value. name is that of the matcher's input.
 func (p *Packer) HasHeader(name, header string, value *matchv3.StringMatcher) *Predicate {
+	return Matches(p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: header}), value)
+}
+
+// HasStatus is true if the status of a response matches. It postpones the decision until the response starts.
+func (p *Packer) HasStatus(value *matchv3.StringMatcher) *Predicate {
+	return Matches(p.MatcherExtension("status", &inputv3.HttpResponseHeaderMatchInput{HeaderName: ":status"}), value)
+}
+
+// Matches is true if an input has a matching value.
+func Matches(input *xdscorev3.TypedExtensionConfig, value *matchv3.StringMatcher) *Predicate {
 	return &Predicate{MatchType: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_{
 		SinglePredicate: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate{
-			Input:   p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: header}),
-			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: value},
+			Input: input, Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_ValueMatch{ValueMatch: value},
 		},
 	}}
+}
+
+// When returns a matcher with one rule.
+func When(condition *Predicate, next *matchv3.Matcher_OnMatch) *matchv3.Matcher {
+	return &matchv3.Matcher{MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: &matchv3.Matcher_MatcherList{
+		Matchers: []*matchv3.Matcher_MatcherList_FieldMatcher{{Predicate: condition, OnMatch: next}},
+	}}}
 }
 
 // InRanges returns a predicate that is true if one of the ranges contains an address. There must be at least one range.

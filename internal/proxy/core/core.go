@@ -1,6 +1,6 @@
 // Package core wires together the components that run next to an Envoy in both aether-proxy and
 // aether-agent: Envoy's bootstrap, the pod's SVID, the local xDS server, the liveness and export
-// checks, and the probe, metrics and inspection servers. It also defines their flags. Each program adds
+// checks, the lingering close, and the probe, metrics and inspection servers. It also defines their flags. Each program adds
 // the source of Envoy's configuration.
 package core
 
@@ -25,6 +25,7 @@ import (
 	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/internal/proxy/envoyadmin"
 	"aether.io/aether/internal/proxy/exporthealth"
+	"aether.io/aether/internal/proxy/linger"
 	"aether.io/aether/internal/proxy/liveness"
 	"aether.io/aether/internal/proxy/livestats"
 	"aether.io/aether/internal/proxy/requesttap"
@@ -45,6 +46,7 @@ type Core struct {
 	LiveStats    *livestats.Recorder
 	CallLog      *calllog.Server
 	Taps         *requesttap.Hub
+	Linger       *linger.Closer
 	XDS          *xds.Server
 	Identity     *identity.Source
 }
@@ -58,13 +60,15 @@ func New(c Config) (*Core, error) {
 	p.LiveStats, p.CallLog = livestats.New(p.Admin, c.Log), calllog.New(p.Admin)
 	p.Taps = requesttap.New(requesttap.Config{Envoy: p.Admin, Losses: p.CallLog.Losses, Log: c.Log})
 	p.CallLog.SubscribeTap(p.Taps.Record)
+	p.Linger = linger.New(linger.Config{AdminSocket: c.AdminSocket, Log: c.Log})
 	config := xds.Config{
 		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack, LimitBuffers: !c.Mesh,
 		CompressState: c.Mesh,
 		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Register: p.CallLog.Register, Log: c.Log, Registerer: c.Metrics,
 	}
-	if !c.Mesh { // in the mesh, a new filter chain can be a new restriction, which must not wait
-		config.MemoryLimit = c.MemoryLimit
+	if !c.Mesh {
+		config.MemoryLimit = c.MemoryLimit        // in the mesh, a new filter chain can be a new restriction, which must not wait
+		config.OnListeners = p.Linger.ExpectDrain // in the mesh, HTTP/2 clients close first
 	}
 	var err error
 	p.XDS, err = xds.New(config)
@@ -93,6 +97,7 @@ func (p *Core) Parts() []run.Part {
 		{Name: "live statistics", Run: p.LiveStats.Run},
 		{Name: "request taps", Run: p.Taps.Run},
 		{Name: "Envoy liveness", Run: p.Liveness.Run},
+		{Name: "lingering close", Run: p.Linger.Run},
 	}
 }
 

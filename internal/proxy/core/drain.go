@@ -2,13 +2,31 @@ package core
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/envoy/bootstrap"
+	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/drain"
+	"aether.io/aether/internal/proxy/envoyadmin"
 )
+
+// ResetConnections gives an error to both ends of the connections that are open at the end of a drain.
+func (p *Core) ResetConnections(ctx context.Context) {
+	sockets := envoyadmin.NewSocketClient(bootstrap.ShedSocket(p.c.AdminSocket))
+	defer sockets.Close()
+	clients, err := sockets.AbortAll(ctx)
+	switch {
+	case errors.Is(err, envoyadmin.ErrAbsent):
+	case err != nil:
+		p.c.Log.Warn("cannot reset the connections that have outlasted the drain, so their peers will see a normal close", logkey.Error, err)
+	case clients > 0:
+		p.c.Log.Warn("reset the connections that have outlasted the drain", logkey.Count, clients)
+	}
+}
 
 // DrainCommand returns the command that a pod's preStop hook runs. component is "proxy" or "agent".
 func DrainCommand(component string) *cobra.Command {

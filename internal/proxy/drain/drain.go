@@ -30,8 +30,9 @@ type Envoy interface {
 // Config configures a Drain. Envoy and Timing are required.
 type Config struct {
 	Envoy      Envoy
-	Absent     error       // the error that means Envoy is not running, so there is nothing to drain
-	Frozen     func() bool // reports that Envoy will never close its connections; optional
+	Absent     error                 // the error that means Envoy is not running, so there is nothing to drain
+	Frozen     func() bool           // reports that Envoy will never close its connections; optional
+	Reset      func(context.Context) // ends the connections of a drain that has timed out; optional
 	Timing     Timing
 	OnChange   func(State) // called by Run for each new phase; must not block
 	Log        *slog.Logger
@@ -176,6 +177,9 @@ func (d *Drain) report(ctx context.Context, s State) {
 	d.c.Log.Log(ctx, level, "drain phase changed", logkey.State, s.Phase.String(), logkey.Count, s.Connections, logkey.Duration, time.Since(s.Begun))
 	if d.c.OnChange != nil {
 		d.c.OnChange(s)
+	}
+	if s.Cut && d.c.Reset != nil {
+		d.c.Reset(ctx)
 	}
 	if s.Phase == Drained {
 		close(d.done) // runs once, because Drained is final

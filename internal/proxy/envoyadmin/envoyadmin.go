@@ -5,6 +5,7 @@ package envoyadmin
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -67,13 +68,6 @@ func (c *Client) StopDraining(ctx context.Context) error {
 	return err
 }
 
-// DrainListeners closes connections as StartDraining does, and closes the listeners after Envoy's
-// drain time. It cannot be undone.
-func (c *Client) DrainListeners(ctx context.Context) error {
-	_, err := c.call(ctx, http.MethodPost, "/drain_listeners?graceful")
-	return err
-}
-
 // Connections returns the number of open downstream connections.
 func (c *Client) Connections(ctx context.Context) (int, error) {
 	return c.sum(ctx, "downstream_cx_active", isListenerTotal)
@@ -82,6 +76,16 @@ func (c *Client) Connections(ctx context.Context) (int, error) {
 // Requests returns the number of active downstream requests.
 func (c *Client) Requests(ctx context.Context) (int, error) {
 	return c.sum(ctx, "downstream_rq_active", func(name string) bool { return !strings.HasPrefix(name, "http.admin.") })
+}
+
+// Transfers returns the number of active requests, and of connections without HTTP.
+func (c *Client) Transfers(ctx context.Context) (int, error) {
+	all, allErr := c.Connections(ctx)
+	parsed, parsedErr := c.sum(ctx, "downstream_cx_active", func(name string) bool {
+		return strings.HasPrefix(name, "http.") && !strings.HasPrefix(name, "http.admin.")
+	})
+	requests, requestsErr := c.Requests(ctx)
+	return requests + max(all-parsed, 0), cmp.Or(allErr, parsedErr, requestsErr)
 }
 
 // sum adds up the gauges whose names end in suffix and satisfy include.

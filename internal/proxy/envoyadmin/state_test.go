@@ -53,7 +53,7 @@ func TestScanPorts(t *testing.T) {
    3: garbage
    4: 0100007F:XXXX 00000000:0000 0A
 `
-	got, err := scanPorts(strings.NewReader(table), []uint32{8080, 8081, 8082})
+	got, err := scanPorts(strings.NewReader(table), []uint32{8080, 8081, 8082}, isListening)
 	if err != nil || !slices.Equal(got, []uint32{8080, 8082}) {
 		t.Errorf("got %v, %v", got, err)
 	}

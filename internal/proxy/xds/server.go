@@ -54,6 +54,10 @@ type Config struct {
 	// Register adds further services to the socket. It is optional.
 	Register func(grpc.ServiceRegistrar)
 
+	// OnListeners is called when Envoy subscribes to listeners or has processed an update of them. It is optional, and
+	// must not block.
+	OnListeners func()
+
 	// WarmingTimeout is how long Apply waits without progress before it returns with resources still
 	// warming. Defaults to 250ms.
 	WarmingTimeout time.Duration

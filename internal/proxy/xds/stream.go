@@ -9,6 +9,8 @@ import (
 	discoveryv3 "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"aether.io/aether/internal/proxy/xds/kind"
 )
 
 // outboxSize exceeds the maximum number of in-flight responses: one of each kind, plus the extra
@@ -79,6 +81,9 @@ func (s service) receive(ctx context.Context, st *stream, recv func() (*discover
 		req, err := recv()
 		if err != nil {
 			return err
+		}
+		if req.GetTypeUrl() == kind.Listeners.TypeURL() && s.cfg.OnListeners != nil {
+			s.cfg.OnListeners()
 		}
 		select {
 		case s.inbox <- fromEnvoy{stream: st, req: req}:

@@ -252,7 +252,7 @@ func TestHTTP3StreamsSurviveChangesAndDraining(t *testing.T) {
 	exchange("a change of the filter chain")
 	admin := envoyadmin.New(w.plane.AdminSocket())
 	defer admin.Close()
-	if err := admin.DrainListeners(t.Context()); err != nil {
+	if err := admin.StartDraining(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	exchange("the start of draining")

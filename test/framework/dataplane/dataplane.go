@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/proxy/authservice"
 	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/linger"
 	"aether.io/aether/internal/proxy/waf"
 	"aether.io/aether/internal/proxy/xds"
 )
@@ -75,7 +76,13 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	socket, file := filepath.Join(p.dir, "xds.sock"), filepath.Join(p.dir, "boot.json")
 	p.Client = envoyadmin.New(p.AdminSocket())
 	p.CallLog = calllog.New(p.Client)
-	server, err := xds.New(xds.Config{Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack, Register: p.CallLog.Register})
+	log := slog.New(slog.NewTextHandler(cmp.Or(c.Log, io.Discard), nil))
+	closer := linger.New(linger.Config{AdminSocket: p.AdminSocket(), Log: log})
+	config := xds.Config{Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack, Register: p.CallLog.Register}
+	if !c.Mesh {
+		config.OnListeners = closer.ExpectDrain
+	}
+	server, err := xds.New(config)
 	if err != nil {
 		return fmt.Errorf("create the xDS server: %w", err)
 	}
@@ -92,7 +99,7 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	}
 	auth, err := authservice.New(authservice.Config{
 		Socket: bootstrap.AuthSocket(socket), CallSocket: bootstrap.CallSocket(p.AdminSocket()), Secret: server.Secret, Firewall: firewall,
-		Log: slog.New(slog.NewTextHandler(cmp.Or(c.Log, io.Discard), nil)),
+		Log: log,
 	})
 	if err != nil {
 		return err
@@ -109,6 +116,7 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	var servers errgroup.Group
 	servers.Go(func() error { return server.Run(ctx) })
 	servers.Go(func() error { return auth.Run(ctx) })
+	servers.Go(func() error { return closer.Run(ctx) })
 	go func() { p.served <- servers.Wait() }() // stopped by Close
 	go func() {                                // returns when Envoy exits
 		_ = p.cmd.Wait()

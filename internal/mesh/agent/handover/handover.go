@@ -44,13 +44,14 @@ type Timing struct {
 	Successor time.Duration // the wait for another agent to start
 }
 
-// Config configures a Coordinator. All fields but Timing, DrainEnded, NoSuccessor and Retire are required.
+// Config configures a Coordinator. All fields but Timing, Reset, DrainEnded, NoSuccessor and Retire are required.
 type Config struct {
 	Pod       string // the agent's pod
 	Socket    string // the CNI socket
 	StateFile string // has the lifetime of Envoy's pod
 	Timing    Timing
 	Envoy     drain.Envoy
+	Reset     func(context.Context) // ends the connections that are open after the drain
 
 	// Facts returns the state of the agent in its current role. It visits every pod, so it is called only
 	// while a decision depends on it.
@@ -297,19 +298,24 @@ func (h *Coordinator) drain(ctx context.Context, now time.Time) error {
 		if absent {
 			reason = "Envoy is not running"
 		}
-		h.finish(reason, open)
+		h.finish(ctx, reason, open)
 	}
 	return err
 }
 
 // finish closes done, unless reason is empty.
-func (h *Coordinator) finish(reason string, open int) {
+func (h *Coordinator) finish(ctx context.Context, reason string, open int) {
 	select {
 	case <-h.done:
+		return
 	default:
-		if reason != "" {
-			h.c.Log.Info("drain finished; any open connections will be closed", logkey.Reason, reason, logkey.Count, open)
-			close(h.done)
-		}
 	}
+	if reason == "" {
+		return
+	}
+	h.c.Log.Info("drain finished; any open connections will be closed", logkey.Reason, reason, logkey.Count, open)
+	if h.c.Reset != nil {
+		h.c.Reset(ctx)
+	}
+	close(h.done)
 }

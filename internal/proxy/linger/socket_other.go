@@ -1,0 +1,21 @@
+//go:build !linux
+
+package linger
+
+import (
+	"context"
+	"errors"
+)
+
+// Envoy shares its sockets only on Linux, so no descriptor exists elsewhere.
+type descriptor int
+
+const noDescriptor descriptor = -1
+
+func (descriptor) close()                       {}
+func (descriptor) cookie() uint64               { return 0 }
+func (descriptor) linger(context.Context, bool) {}
+
+func receiveSockets(context.Context, string, func(descriptor)) error { return errors.ErrUnsupported }
+
+func openFiles() int { return 0 }

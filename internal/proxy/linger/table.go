@@ -1,0 +1,116 @@
+package linger
+
+import (
+	"sync"
+	"time"
+
+	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/proxy/envoyadmin"
+)
+
+// terms describes why a socket is held.
+type terms struct {
+	until  time.Time // when to release it, if Envoy has not closed it by then
+	upload bool      // the client may send the rest of a request body
+}
+
+// entry is a socket that Envoy has open.
+type entry struct {
+	terms
+	envoyFD   int
+	duplicate descriptor // noDescriptor until it arrives
+}
+
+// table owns the duplicates of the sockets that Envoy has open. It is safe for concurrent use.
+type table struct {
+	added run.Signal
+
+	mu      sync.Mutex
+	entries map[uint64]*entry // by cookie
+	limit   int
+}
+
+func newTable() *table {
+	return &table{added: run.NewSignal(), entries: map[uint64]*entry{}, limit: openFiles() / 2}
+}
+
+// expect adds sockets or extends their terms, and returns those that lack a duplicate.
+func (t *table) expect(sockets []envoyadmin.Socket, wanted terms) (missing []envoyadmin.Socket) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i := range sockets {
+		s := &sockets[i]
+		e := t.entries[s.Cookie]
+		if e == nil && len(t.entries) >= t.limit {
+			continue
+		}
+		if e == nil {
+			e = &entry{envoyFD: s.FD, duplicate: noDescriptor}
+			t.entries[s.Cookie] = e
+		}
+		e.upload = e.upload || wanted.upload
+		if wanted.until.After(e.until) {
+			e.until = wanted.until
+		}
+		if e.duplicate == noDescriptor {
+			missing = append(missing, *s)
+		}
+	}
+	t.added.Send()
+	return missing
+}
+
+// attach stores a duplicate, or closes it if none is expected.
+func (t *table) attach(d descriptor) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e := t.entries[d.cookie()]
+	if e == nil || e.duplicate != noDescriptor {
+		d.close()
+		return
+	}
+	e.duplicate = d
+}
+
+// expire releases the sockets whose time has passed, and returns the number of the others.
+func (t *table) expire(now time.Time) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for cookie, e := range t.entries {
+		if now.After(e.until) {
+			e.duplicate.close()
+			delete(t.entries, cookie)
+		}
+	}
+	return len(t.entries)
+}
+
+// attached returns the sockets that have a duplicate.
+func (t *table) attached() (sockets []envoyadmin.Socket) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for cookie, e := range t.entries {
+		if e.duplicate != noDescriptor {
+			sockets = append(sockets, envoyadmin.Socket{FD: e.envoyFD, Cookie: cookie})
+		}
+	}
+	return sockets
+}
+
+// take removes a socket that attached has returned. The caller must close its duplicate.
+func (t *table) take(cookie uint64) *entry {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e := t.entries[cookie]
+	delete(t.entries, cookie)
+	return e
+}
+
+func (t *table) clear() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, e := range t.entries {
+		e.duplicate.close()
+	}
+	clear(t.entries)
+}
