@@ -413,9 +413,12 @@ mesh:
   # the quota stay outside the mesh, newest first. 0 disables the quota. null means 3/8 of
   # mesh.agent.envoy.resources.limits.memory, which is 384Mi by default, or 1536Mi without that limit.
   memoryPerNamespace: null
-  # Kernel memory for the unread data of each connection in the mesh, in KiB, from 128 to 65536. A transfer gets at most
-  # this much per round trip. Use 0, which lets Linux choose, if pods are far apart. null means 320.
+  # Fixed kernel memory for the unread data of each connection in the mesh, in KiB, from 128 to 65536. A transfer gets at
+  # most this much per round trip. With 0 or null, the buffers between pods grow while memory is free.
   receiveBufferKiB: null
+  # Flow control window of each HTTP/2 or gRPC stream between pods, in KiB, from 64 to 65536. A stream gets at most this
+  # much per round trip, and a stalled one holds about as much on each of its nodes. null means 2048.
+  streamWindowKiB: null
   # Additional IP addresses from which strict pods accept plaintext connections to their probe ports. The agent
   # finds the source address of the kubelet's probes itself, unless the network rewrites it.
   probeSources: []

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"aether.io/aether/internal/discovery/dial"
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/mesh/agent"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/proxy/core"
@@ -46,8 +47,9 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.IPSliceVar(&f.nodeIPs, "node-ips", nil, "IP addresses of this node, from which strict pods accept plaintext probes")
 	s.IPSliceVar(&f.probeSources, "probe-sources", nil, "further IP addresses from which strict pods accept plaintext probes")
 	s.Uint64Var(&f.memoryLimit, "memory-limit", 0, "the agent's memory limit in bytes, near which it collects garbage more often; 0 means no limit")
-	s.Uint32Var(&c.ReceiveBufferKiB, "envoy-receive-buffer-kib", agent.DefaultReceiveBufferKiB,
-		"kernel memory for the unread data of each connection in the mesh, from 128 to 65536; 0 lets Linux choose")
+	s.Uint32Var(&c.ReceiveBufferKiB, "envoy-receive-buffer-kib", 0,
+		"fixed kernel memory for the unread data of each connection in the mesh, from 128 to 65536; 0 lets it grow while memory is free")
+	s.Uint32Var(&c.StreamWindowKiB, "envoy-stream-window-kib", envoymesh.DefaultStreamWindowKiB, "flow control window of each HTTP/2 stream between pods, from 64 to 65536")
 	s.StringVar(&c.NodeID, "proxy-id", "", "Envoy's node ID; defaults to --node-name")
 	s.StringVar(&f.registrarAddress, "registrar-address", "", "host:port of the registrar (required)")
 	s.StringVar(&c.MeshConfigPath, "mesh-config", "/etc/aether/mesh-config.yaml", "projected MeshConfig, used until the controller supplies it; a missing file means inherit")
@@ -85,6 +87,9 @@ func (f *flags) complete() error {
 	c.NodeID = cmp.Or(c.NodeID, c.NodeName)
 	if t := c.Termination; t.Drain < 0 || t.Successor < 0 {
 		errs = append(errs, fmt.Errorf("--drain-timeout %s and --successor-timeout %s must not be negative", t.Drain, t.Successor))
+	}
+	if n := c.StreamWindowKiB; n < 64 || n > 65536 {
+		errs = append(errs, fmt.Errorf("--envoy-stream-window-kib %d must be from 64 to 65536", n))
 	}
 	if n := c.ReceiveBufferKiB; n != 0 && (n < 128 || n > 65536) {
 		errs = append(errs, fmt.Errorf("--envoy-receive-buffer-kib %d must be 0, or from 128 to 65536", n))

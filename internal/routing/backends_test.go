@@ -48,7 +48,7 @@ func TestOnlyDifferentBackendSettingsNeedOwnCluster(t *testing.T) {
 		"settings only for HTTP/2": {configv1.BackendPolicy{HTTP2: &configv1.HTTP2Windows{StreamWindowKiB: ptr.To[int32](64)}}, shared},
 		"a retry buffer":           {configv1.BackendPolicy{RetryBufferKiB: ptr.To[int32](64)}, shared},
 		"no outlier detection":     {configv1.BackendPolicy{OutlierDetection: &configv1.OutlierDetection{Enabled: ptr.To(false)}}, own},
-		"a receive buffer":         {configv1.BackendPolicy{ReceiveBufferKiB: ptr.To[int32](0)}, own},
+		"a receive buffer":         {configv1.BackendPolicy{ReceiveBufferKiB: ptr.To[int32](320)}, own},
 		"no idle timeout":          {configv1.BackendPolicy{IdleTimeoutSeconds: ptr.To[int32](0)}, own},
 		"a connect timeout":        {configv1.BackendPolicy{ConnectTimeoutMilliseconds: ptr.To[int32](100)}, own},
 	} {

@@ -29,9 +29,9 @@ type BackendPolicy struct {
 	// +optional
 	HTTP2 *HTTP2Windows `json:"http2,omitempty"`
 
-	// Kernel memory for the unread data of each HTTP/1.1 or TCP backend connection, in KiB. A slow download holds this
+	// Fixed kernel memory for the unread data of each HTTP/1.1 or TCP backend connection, in KiB. A slow download holds this
 	// much, and a fast one gets at most this much per round trip to the backend. Linux allows up to twice the node's
-	// net.core.rmem_max, which is often 416 KiB in all. For distant backends, use 0, which lets Linux choose. Default 320.
+	// net.core.rmem_max, which is often 416 KiB in all. Default 0, which lets the buffer grow while memory is free.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=65536
@@ -103,10 +103,10 @@ func effectiveBackends(c, g *BackendPolicy) *BackendPolicy {
 		ConnectTimeoutMilliseconds: pick(1500, g.ConnectTimeoutMilliseconds, c.ConnectTimeoutMilliseconds),
 		IdleTimeoutSeconds:         cmp.Or(g.IdleTimeoutSeconds, c.IdleTimeoutSeconds),
 		TCPKeepalive:               effectiveKeepalive(orZero(c.TCPKeepalive), orZero(g.TCPKeepalive)),
-		ReceiveBufferKiB:           pick(320, g.ReceiveBufferKiB, c.ReceiveBufferKiB),
+		ReceiveBufferKiB:           pick(0, g.ReceiveBufferKiB, c.ReceiveBufferKiB),
 		RetryBufferKiB:             pick(1024, g.RetryBufferKiB, c.RetryBufferKiB),
 		RequestBufferKiB:           pick(1024, g.RequestBufferKiB, c.RequestBufferKiB),
 		OutlierDetection:           &OutlierDetection{Enabled: pick(true, orZero(g.OutlierDetection).Enabled, orZero(c.OutlierDetection).Enabled)},
-		HTTP2:                      effectiveWindows(orZero(c.HTTP2), orZero(g.HTTP2), 128),
+		HTTP2:                      effectiveBackendWindows(orZero(c.HTTP2), orZero(g.HTTP2)),
 	}
 }

@@ -29,13 +29,13 @@ type TCPKeepalive struct {
 //
 // +kubebuilder:object:generate=true
 type HTTP2Windows struct {
-	// Window of each stream, in KiB. Default 1024 for clients and 128 for backends.
+	// Window of each stream, in KiB. Default 1024 for clients. For backends, it is 2048, or 128 if connectionWindowKiB is set.
 	// +optional
 	// +kubebuilder:validation:Minimum=64
 	// +kubebuilder:validation:Maximum=65536
 	StreamWindowKiB *int32 `json:"streamWindowKiB,omitempty"`
 
-	// Window of each connection, in KiB. Default 16384.
+	// Window of each connection, in KiB. Default 16384, or 262144 for backends if streamWindowKiB is not set either.
 	// +optional
 	// +kubebuilder:validation:Minimum=64
 	// +kubebuilder:validation:Maximum=262144
@@ -55,4 +55,13 @@ func effectiveWindows(c, g *HTTP2Windows, defaultStreamKiB int32) *HTTP2Windows 
 		StreamWindowKiB:     pick(defaultStreamKiB, g.StreamWindowKiB, c.StreamWindowKiB),
 		ConnectionWindowKiB: pick(16384, g.ConnectionWindowKiB, c.ConnectionWindowKiB),
 	}
+}
+
+// effectiveBackendWindows uses large windows only if neither is set, because their ratio decides how many streams
+// share a connection.
+func effectiveBackendWindows(c, g *HTTP2Windows) *HTTP2Windows {
+	if *c == (HTTP2Windows{}) && *g == (HTTP2Windows{}) {
+		return &HTTP2Windows{StreamWindowKiB: new(int32(2048)), ConnectionWindowKiB: new(int32(262144))}
+	}
+	return effectiveWindows(c, g, 128)
 }

@@ -45,14 +45,14 @@ clients:
 backends:
   connectTimeoutMilliseconds: 1500
   tcpKeepalive: {idleSeconds: 60, intervalSeconds: 10, probes: 3}
-  receiveBufferKiB: 320
+  receiveBufferKiB: 0
   requestBufferKiB: 1024
   retryBufferKiB: 1024
   allowExternalNames: false
   allowUnverifiedTLS: false
   allowStreamedProcessing: false
   outlierDetection: {enabled: true}
-  http2: {streamWindowKiB: 128, connectionWindowKiB: 16384}
+  http2: {streamWindowKiB: 2048, connectionWindowKiB: 262144}
 drainSeconds: 600
 routeScopes: Auto
 `

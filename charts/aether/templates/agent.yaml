@@ -120,6 +120,9 @@ spec:
             {{- end }}
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            {{- with .Values.mesh.streamWindowKiB }}
+            - --envoy-stream-window-kib={{ int . }}
+            {{- end }}
             {{- if not (kindIs "invalid" .Values.mesh.receiveBufferKiB) }}
             - --envoy-receive-buffer-kib={{ int .Values.mesh.receiveBufferKiB }}
             {{- end }}

@@ -91,7 +91,7 @@ var plainFlags = set(`
 	dedicated-gateways discovery-bootstrap-endpoint discovery-ca-bundle-path discovery-endpoint discovery-sa-token-path
 	discovery-server-id discovery-trust-domain drain drain-delay drain-socket drain-strategy drain-time-s drain-timeout
 	envoy-admin-socket envoy-bootstrap envoy-max-connections envoy-memory-limit envoy-probe-bind-address
-	envoy-receive-buffer-kib gateway-class host-port-gateway
+	envoy-receive-buffer-kib envoy-stream-window-kib gateway-class host-port-gateway
 	grpc-address health-probe-bind-address host-netns image image-pull-policy inspect-port last-good-dir log-level logs-enabled
 	memory-limit mesh-config mesh-default-access mesh-domain mesh-enabled mesh-excluded-runtime-classes mesh-http mesh-memory
 	metrics-bind-address mounted-registry-dir node-ips node-name node-selector otel-enabled otlp-ca-config-map otlp-ca-file

@@ -133,16 +133,23 @@ func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_HTTP_DOWNSTREAM_STREAM_IDLE, 10*time.Second),
 		shorten(overloadv3.ScaleTimersOverloadActionConfig_HTTP_DOWNSTREAM_STREAM_FLUSH, 10*time.Second),
 	}})
+	monitors = append(monitors, monitor(heapMonitor, heap))
+	resets := between(resetAt, 1)
+	var p wire.Packer
+	if !c.Mesh { // there, the peer of an HTTP/2 stream has HTTP/2 too, so no data waits in a socket
+		monitors = append(monitors, streamHeapMonitor(&p))
+		resets = append(resets, streamHeapTrigger())
+	}
 	return &overloadv3.OverloadManager{
 		RefreshInterval:     durationpb.New(heapRefresh),
-		ResourceMonitors:    append(monitors, monitor(heapMonitor, heap)),
+		ResourceMonitors:    monitors,
 		BufferFactoryConfig: &overloadv3.BufferFactoryConfig{MinimumAccountToTrackPowerOfTwo: smallestStreamLog2},
 		Actions: []*overloadv3.OverloadAction{
 			{Name: actionPrefix + "shrink_heap", Triggers: above(reclaimAt), TypedConfig: shrink},
 			// Timeouts are shortest whenever requests are refused, so idle clients cannot prolong that.
 			{Name: actionPrefix + "reduce_timeouts", Triggers: between(reclaimAt, refuseAt), TypedConfig: timers},
 			// Envoy includes one more size class at each eighth of the range, and stops resetting at its end.
-			{Name: actionPrefix + "reset_high_memory_stream", Triggers: between(resetAt, 1)},
+			{Name: actionPrefix + "reset_high_memory_stream", Triggers: resets},
 			{Name: actionPrefix + "disable_http_keepalive", Triggers: above(refuseAt)},
 			{Name: actionPrefix + "stop_accepting_requests", Triggers: above(refuseAt)},
 		},
@@ -154,7 +161,7 @@ func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 			{Name: shedPointPrefix + "http2_server_go_away_and_close_on_dispatch", Triggers: above(abortAt)},
 			{Name: shedPointPrefix + "http3_server_go_away_and_close_on_dispatch", Triggers: above(abortAt)},
 		},
-	}, errors.Join(heapErr, shrinkErr, timersErr)
+	}, errors.Join(heapErr, shrinkErr, timersErr, p.Err())
 }
 
 func monitor(name string, config *anypb.Any) *overloadv3.ResourceMonitor {

@@ -65,7 +65,7 @@ func MirrorRelay(p *wire.Packer) (*listenerv3.Listener, []*clusterv3.Cluster) {
 			ProtocolConfig: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_HttpProtocolOptions{HttpProtocolOptions: MeshHTTP1(p)},
 		}),
 		toRelay(p, relayGRPC, &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig{
-			ProtocolConfig: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_Http2ProtocolOptions{Http2ProtocolOptions: MeshHTTP2()},
+			ProtocolConfig: &upstreamv3.HttpProtocolOptions_ExplicitHttpConfig_Http2ProtocolOptions{Http2ProtocolOptions: MeshHTTP2(LocalWindow)},
 		}),
 	}
 }

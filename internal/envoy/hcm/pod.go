@@ -38,6 +38,7 @@ type Pod struct {
 	Egress          bool   // outbound only: the destination is outside the cluster
 	Relayed         bool   // inbound only: the connection has no TLS, because it comes through the pod's relay
 	HTTP2           bool   // the manager gets only the HTTP/2 connections of applications
+	PeerWindow      uint32 // inbound only: the flow control window of an HTTP/2 stream, in bytes
 	Scope           string // inbound and egress HTTP only: the name of the route scope
 	Decision        string // inbound and egress TCP only: Allowed, Denied, or empty if no policy decides
 	Audited         bool   // inbound and egress TCP only: policies in audit mode would deny the connections

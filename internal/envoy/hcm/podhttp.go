@@ -32,8 +32,10 @@ const (
 	// is the buffer limit of the client's connection or stream, so route scopes need no setting for it.
 	MeshRetryBuffer = 1 << 20
 
-	meshWindow  = 256 << 10 // flow control window of all other streams, in bytes
-	meshStreams = 1 << 16   // per connection; the application's own limit applies first
+	// LocalWindow is the flow control window of the other streams that stay on the node, in bytes.
+	LocalWindow = 256 << 10
+
+	meshStreams = 1 << 16 // per connection; the application's own limit applies first
 
 	// unreachableHop is a position beyond the end of every X-Forwarded-For. Envoy then uses the connection's address,
 	// and leaves that header unchanged. With 0, a client could claim an internal address there, and Envoy would obey
@@ -52,7 +54,7 @@ const (
 // changes as little of a request as Envoy permits, and has no timeouts.
 func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager {
 	never := durationpb.New(0)
-	h1, h2 := MeshHTTP1(p), MeshHTTP2()
+	h1, h2 := MeshHTTP1(p), MeshHTTP2(LocalWindow)
 	h1.AcceptHttp_10, h1.DefaultHostForHttp_10, h1.AllowCustomMethods = true, noHost, true
 	h1.IgnoreHttp_11Upgrade = inAnyVersion(httpCarriers())
 	h2.MaxConcurrentStreams = wrapperspb.UInt32(meshStreams)
@@ -92,6 +94,7 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 	}
 	m.RouteSpecifier = &hcmv3.HttpConnectionManager_ScopedRoutes{ScopedRoutes: scopedRoutes("")}
 	if p.Inbound {
+		m.Http2ProtocolOptions.InitialStreamWindowSize = wrapperspb.UInt32(p.PeerWindow)
 		m.AccessLogOptions = &hcmv3.HttpConnectionManager_HcmAccessLogOptions{AccessLogFlushInterval: durationpb.New(OpenCallInterval)}
 		m.ForwardClientCertDetails = hcmv3.HttpConnectionManager_SANITIZE_SET
 		m.SetCurrentClientCertDetails = &hcmv3.HttpConnectionManager_SetCurrentClientCertDetails{Uri: true}
@@ -115,8 +118,8 @@ func MeshHTTP1(p *wire.Packer) *corev3.Http1ProtocolOptions {
 
 // MeshHTTP2 returns the HTTP/2 options of both ends of a hop. The connection window is the largest
 // possible, so that stalled streams do not block the others.
-func MeshHTTP2() *corev3.Http2ProtocolOptions {
-	m := wire.Windows{Stream: meshWindow, Connection: 1<<31 - 1}.Encode()
+func MeshHTTP2(streamWindow uint32) *corev3.Http2ProtocolOptions {
+	m := wire.Windows{Stream: streamWindow, Connection: 1<<31 - 1}.Encode()
 	m.AllowConnect = true // enables upgrades over HTTP/2
 	m.MaxHeaderFieldSizeKb = MeshHeaders.FieldKiB()
 	return m

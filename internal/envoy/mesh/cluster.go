@@ -71,13 +71,13 @@ func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryTy
 }
 
 // httpOptions returns HTTP settings that keep the client's HTTP version, with the retry policy of gateways.
-func httpOptions(b *builder) *upstreamv3.HttpProtocolOptions {
+func httpOptions(b *builder, window uint32) *upstreamv3.HttpProtocolOptions {
 	retry, err := route.DefaultRetryPolicy()
 	b.Check(err)
 	return &upstreamv3.HttpProtocolOptions{
 		UpstreamProtocolOptions: &upstreamv3.HttpProtocolOptions_UseDownstreamProtocolConfig{
 			UseDownstreamProtocolConfig: &upstreamv3.HttpProtocolOptions_UseDownstreamHttpConfig{
-				HttpProtocolOptions: hcm.MeshHTTP1(&b.Packer), Http2ProtocolOptions: hcm.MeshHTTP2(),
+				HttpProtocolOptions: hcm.MeshHTTP1(&b.Packer), Http2ProtocolOptions: hcm.MeshHTTP2(window),
 			},
 		},
 		CommonHttpProtocolOptions: &corev3.HttpProtocolOptions{

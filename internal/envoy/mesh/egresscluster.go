@@ -85,7 +85,7 @@ func (n Node) addEgressClusters(b *builder) {
 		for _, f := range p.families() {
 			if name := f.cluster(p.Namespace); !added[name] {
 				added[name] = true
-				c := outsideCluster(b, name, f.addresses.Addr().Is6())
+				c := n.outsideCluster(b, name, f.addresses.Addr().Is6())
 				c.ClusterDiscoveryType = &clusterv3.Cluster_ClusterType{ClusterType: &clusterv3.Cluster_CustomClusterType{
 					Name: "envoy.clusters.dynamic_forward_proxy", TypedConfig: b.Pack(&forwardv3.ClusterConfig{
 						ClusterImplementationSpecifier: &forwardv3.ClusterConfig_DnsCacheConfig{DnsCacheConfig: f.cache(b, p.Namespace)},
@@ -97,18 +97,18 @@ func (n Node) addEgressClusters(b *builder) {
 		}
 	}
 	if len(added) > 0 {
-		b.add(egressCluster, outsideCluster(b, egressCluster, slices.ContainsFunc(n.Pods, Pod.hasIPv6)))
+		b.add(egressCluster, n.outsideCluster(b, egressCluster, slices.ContainsFunc(n.Pods, Pod.hasIPv6)))
 	}
 }
 
-func outsideCluster(b *builder, name string, ipv6 bool) *clusterv3.Cluster {
+func (n Node) outsideCluster(b *builder, name string, ipv6 bool) *clusterv3.Cluster {
 	c := newCluster(b, name, clusterv3.Cluster_ORIGINAL_DST, 0) // a fixed buffer would slow down distant servers
 	c.LbPolicy, c.ConnectTimeout = clusterv3.Cluster_CLUSTER_PROVIDED, durationpb.New(outsideConnectTimeout)
 	c.ConnectionPoolPerDownstreamConnection = true // a server may tie a login to a connection
 	if ipv6 {
 		allowIPv6(c)
 	}
-	options := httpOptions(b)
+	options := httpOptions(b, n.Buffers.window())
 	options.CommonHttpProtocolOptions.IdleTimeout = durationpb.New(outsideIdleTimeout)
 	options.RetryPolicy.RetryHostPredicate = nil // there is only one endpoint
 	setHTTPOptions(b, c, options)

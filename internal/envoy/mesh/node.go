@@ -11,7 +11,6 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/envoy/hcm"
-	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/resource"
 )
 
@@ -30,13 +29,13 @@ type Node struct {
 	Telemetry  map[string]*meshv1.Telemetry // by namespace; all telemetry is off in a namespace without an entry
 	Watched    []string                     // namespaces whose calls Envoy streams to the agent
 
-	ReceiveBuffer wire.ReceiveBuffer
+	Buffers Buffers
 }
 
 // Resources returns the shared clusters, the sampling scopes and the runtime layer.
 func (n Node) Resources() ([]*resource.Resource, error) {
 	var b builder
-	application := newCluster(&b, hcm.ApplicationCluster, clusterv3.Cluster_ORIGINAL_DST, n.ReceiveBuffer)
+	application := newCluster(&b, hcm.ApplicationCluster, clusterv3.Cluster_ORIGINAL_DST, n.Buffers.local())
 	application.LbPolicy = clusterv3.Cluster_CLUSTER_PROVIDED
 	// An application may tie a login to a connection. Each inbound connection belongs to one calling pod.
 	application.ConnectionPoolPerDownstreamConnection = true
@@ -45,7 +44,7 @@ func (n Node) Resources() ([]*resource.Resource, error) {
 	if slices.ContainsFunc(n.Pods, Pod.hasIPv6) {
 		allowIPv6(application)
 	}
-	options := httpOptions(&b)
+	options := httpOptions(&b, hcm.LocalWindow)
 	options.RetryPolicy.NumRetries = wrapperspb.UInt32(applicationTries - 1)
 	options.RetryPolicy.RetryHostPredicate = nil // there is only one endpoint
 	setHTTPOptions(&b, application, options)

@@ -49,7 +49,7 @@ type Pod struct {
 	ClientAge time.Duration // see [hcm.Pod]
 	Slot      mesh.Slot     // selects the listeners' ports
 
-	ReceiveBuffer wire.ReceiveBuffer
+	Buffers Buffers
 }
 
 // The roles of a pod's listeners. Each is the end of a listener's name, and its label in metrics.
@@ -70,8 +70,8 @@ const (
 )
 
 const (
-	// bufferLimit is the number of bytes that a connection buffers before its source is paused. It equals the
-	// window of an HTTP/2 stream. Lower limits cost CPU time in bulk transfers, and higher ones cost memory
+	// bufferLimit is the number of bytes that a connection buffers before its source is paused. It equals
+	// hcm.LocalWindow. Lower limits cost CPU time in bulk transfers, and higher ones cost memory
 	// for each receiver that stalls (BenchmarkPrices and BenchmarkStalledStreams in test/component/mesh).
 	bufferLimit = 256 << 10
 	// earlyDataLimit is the number of bytes that the inbound side reads before the application has accepted.
@@ -174,10 +174,14 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 // listener returns a listener on the counterpart of port in the pod's slot.
 func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
 	port = uint32(p.Slot.Port(uint16(port)))
+	receive := p.Buffers.local()
+	if role == inbound {
+		receive = p.Buffers.Receive
+	}
 	l := &listenerv3.Listener{
 		Name: p.listenerName(role), StatPrefix: role,
 		PerConnectionBufferLimitBytes:        wrapperspb.UInt32(bufferLimit),
-		SocketOptions:                        wire.BufferLimits(p.ReceiveBuffer),
+		SocketOptions:                        wire.BufferLimits(receive),
 		MaxConnectionsToAcceptPerSocketEvent: wrapperspb.UInt32(wire.AcceptBatch),
 		// On loopback, the probes keep a half-closed connection in the kernel's table of address translations.
 		TcpKeepalive: keepalive().Encode(),
@@ -200,7 +204,7 @@ func (p Pod) setState(b *builder, state ...*valuev3.FilterStateValue) *listenerv
 func (p Pod) side(inbound bool) hcm.Pod {
 	return hcm.Pod{
 		Namespace: p.Namespace, Name: p.Name, Identity: p.Identity, Inbound: inbound, Scope: p.inboundScope(),
-		AccessLog: p.AccessLog, Collector: p.Collector, ClientAge: p.ClientAge,
+		AccessLog: p.AccessLog, Collector: p.Collector, ClientAge: p.ClientAge, PeerWindow: p.Buffers.window(),
 	}
 }
 

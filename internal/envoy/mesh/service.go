@@ -78,7 +78,7 @@ type ServicePort struct {
 	External bool
 	noIPv4   bool
 
-	ReceiveBuffer wire.ReceiveBuffer
+	Buffers Buffers
 }
 
 func (s ServicePort) httpName() string {
@@ -102,7 +102,7 @@ func (s ServicePort) HTTPCluster() ([]*resource.Resource, error) {
 	var b builder
 	s = s.limitTo(s.ClusterIPs()...)
 	c := s.cluster(&b, s.httpName(), clusterv3.Cluster_LEAST_REQUEST)
-	options := httpOptions(&b)
+	options := httpOptions(&b, s.Buffers.window())
 	if len(s.peers().Identities()) > 0 {
 		options.CommonHttpProtocolOptions.IdleTimeout = durationpb.New(peerIdleTimeout)
 		options.CommonHttpProtocolOptions.MaxConnectionDuration = durationpb.New(maxConnectionAge)
@@ -137,7 +137,7 @@ func (s ServicePort) TCPCluster(address netip.AddrPort, preload bool) ([]*resour
 // cluster returns a cluster and adds its endpoints. TLS is the default transport, and only endpoints
 // that are marked as not enrolled get plaintext.
 func (s ServicePort) cluster(b *builder, name string, balancing clusterv3.Cluster_LbPolicy, alpn ...string) *clusterv3.Cluster {
-	c := newCluster(b, name, clusterv3.Cluster_EDS, s.ReceiveBuffer)
+	c := newCluster(b, name, clusterv3.Cluster_EDS, s.Buffers.Receive)
 	if name = s.peers().EndpointsName(name); s.isDualStack() {
 		name += "|dual-stack" // a cluster with subsets and its endpoints are replaced in one step
 	}

@@ -24,6 +24,9 @@ const AcceptBatch = 1
 // in flight. With 0, the kernel chooses up to several MiB.
 type ReceiveBuffer uint32
 
+// SmallBuffer allows the full speed on loopback, and about 200 kB per round trip elsewhere.
+const SmallBuffer ReceiveBuffer = 320
+
 // BufferLimits returns the options that limit the kernel memory of a TCP socket. Accepted sockets inherit them.
 func BufferLimits(receive ReceiveBuffer) []*corev3.SocketOption {
 	options := []*corev3.SocketOption{socketOption(ipprotoTCP, tcpNotSentLowat, maxUnsent)}

@@ -18,6 +18,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/mesh/agent/budget"
 	"aether.io/aether/internal/mesh/agent/condition"
@@ -169,7 +170,8 @@ func (a *agent) setupReconciler() (err error) {
 		OpenStreams: func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
 		Plan: plan.Config{
 			Node: c.NodeName, Slot: a.handover.Slot(), NoIPv6: !netns.KernelHasIPv6(), AccessLog: c.AccessLog,
-			Collector: otlp.Endpoint != "", Preload: a.preloadBudget(), ReceiveBuffer: wire.ReceiveBuffer(c.ReceiveBufferKiB),
+			Collector: otlp.Endpoint != "", Preload: a.preloadBudget(),
+			Buffers: envoymesh.Buffers{Receive: wire.ReceiveBuffer(c.ReceiveBufferKiB), StreamWindowKiB: c.StreamWindowKiB},
 		},
 		Sandboxes: sandbox.Store{Dir: c.RegistryDir}, NetnsDir: c.NetnsDir, StateFile: a.statePath("pods.json"),
 		Pods: a.kernel.Node, TargetsChanged: a.targetsChanged, AuditProgress: a.auditProgress, Timing: c.Timing, ExternalCA: a.spire != nil, Log: c.Log, Registerer: c.Metrics,

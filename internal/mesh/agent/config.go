@@ -8,9 +8,6 @@ import (
 	"aether.io/aether/internal/proxy/core"
 )
 
-// DefaultReceiveBufferKiB keeps the kernel memory of a stalled transfer below 512 KiB on each of its nodes.
-const DefaultReceiveBufferKiB = 320
-
 // Config configures an agent. Fields are required unless their comment says otherwise.
 type Config struct {
 	core.Config
@@ -24,6 +21,7 @@ type Config struct {
 	AccessLog         string       // file that Envoy writes access logs to; optional
 	MeshDomain        string       // only logged, because the registrar supplies each Service's name; optional
 	ReceiveBufferKiB  uint32       // see wire.ReceiveBuffer; optional
+	StreamWindowKiB   uint32       // of HTTP/2 streams between pods; optional
 	OwnCNIConfig      bool         // see install.Config.OwnConfig; optional
 	SPIREAdminSocket  string       // the SPIRE agent's admin socket, as unix:///path; required with SPIRETrustDomain
 

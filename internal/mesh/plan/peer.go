@@ -45,7 +45,7 @@ func (p *Planner) computePeer(ip string) (output, error) {
 	if !p.hasPeer(ip) || !p.includes(envoymesh.PodClusterName(ip), preload) {
 		return output{}, nil
 	}
-	cluster, err := envoymesh.PodCluster(decodeValid[meshv1.Peer](p.received[Registry][peerType][ip]), preload, p.config.ReceiveBuffer)
+	cluster, err := envoymesh.PodCluster(decodeValid[meshv1.Peer](p.received[Registry][peerType][ip]), preload, p.config.Buffers.Receive)
 	return output{resources: []*resource.Resource{cluster}}, err
 }
 

@@ -18,7 +18,6 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy"
 	envoymesh "aether.io/aether/internal/envoy/mesh"
-	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 )
@@ -37,7 +36,7 @@ type Config struct {
 	// other cluster only after Request. With 0, it includes all.
 	Preload int64
 
-	ReceiveBuffer wire.ReceiveBuffer
+	Buffers envoymesh.Buffers
 }
 
 // Change is the difference between the results of two calls to Flush.
@@ -290,7 +289,7 @@ func (p *Planner) compute(u unit) (output, error) {
 // computeNode returns the resources that all pods share.
 func (p *Planner) computeNode() (output, error) {
 	node := envoymesh.Node{
-		Identities: slices.Sorted(maps.Keys(p.svids)), Telemetry: p.telemetry, Watched: p.watched, ReceiveBuffer: p.config.ReceiveBuffer,
+		Identities: slices.Sorted(maps.Keys(p.svids)), Telemetry: p.telemetry, Watched: p.watched, Buffers: p.config.Buffers,
 	}
 	for _, pod := range p.pods {
 		node.Pods = append(node.Pods, p.model(pod))

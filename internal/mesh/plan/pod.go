@@ -84,7 +84,7 @@ func (p *Planner) model(pod Pod) envoymesh.Pod {
 		Identity: pod.Identity, IP: pod.IP, SecondIP: pod.SecondIP, Leaving: pod.Leaving, Strict: pod.Strict, Access: pod.Access, Egress: pod.Egress,
 		HTTPPorts: p.declared.httpPorts(podKey{pod.Namespace, pod.Name}),
 		AccessLog: p.config.AccessLog, Collector: p.config.Collector, ClientAge: p.config.ClientAge, Slot: p.config.Slot,
-		ReceiveBuffer: p.config.ReceiveBuffer, Recheck: pod.Recheck,
+		Buffers: p.config.Buffers, Recheck: pod.Recheck,
 	}
 }
 

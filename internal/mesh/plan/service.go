@@ -89,7 +89,7 @@ func (p *Planner) isCaptured(s *meshv1.Service) bool {
 
 func (p *Planner) servicePort(s *meshv1.Service, port *meshv1.Port) envoymesh.ServicePort {
 	return envoymesh.ServicePort{
-		Service: s, Port: port, Node: p.config.Node, Zone: p.zone, NoIPv6: p.config.NoIPv6, ReceiveBuffer: p.config.ReceiveBuffer,
+		Service: s, Port: port, Node: p.config.Node, Zone: p.zone, NoIPv6: p.config.NoIPv6, Buffers: p.config.Buffers,
 		Policy: p.policies[portKey{serviceName(s), port.GetPort()}],
 	}
 }

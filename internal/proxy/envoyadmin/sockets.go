@@ -10,6 +10,8 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+
+	"aether.io/aether/internal/envoy/wire"
 )
 
 const (
@@ -89,9 +91,16 @@ func (c SocketClient) Share(ctx context.Context, sockets []Socket) error {
 	return err
 }
 
-// Shrink fixes the receive buffers of sockets at a size in bytes. It discards no data.
-func (c SocketClient) Shrink(ctx context.Context, sockets []Socket, size int) error {
-	_, err := c.batches(ctx, "/shrink?"+strconv.Itoa(size), slices.Chunk(sockets, maxBatch))
+// ShrinkBacklogs gives a [wire.SmallBuffer] to the sockets that have much more unread data, for the rest of their lives.
+// It discards nothing, so their memory falls only as their transfers proceed.
+func (c SocketClient) ShrinkBacklogs(ctx context.Context) error {
+	const size = int(wire.SmallBuffer) << 10
+	list, err := c.List(ctx)
+	if err != nil {
+		return err
+	}
+	backlogged := slices.DeleteFunc(list.Sockets, func(s Socket) bool { return s.Unread < 2*int64(size) })
+	_, err = c.batches(ctx, "/shrink?"+strconv.Itoa(size), slices.Chunk(backlogged, maxBatch))
 	return err
 }
 

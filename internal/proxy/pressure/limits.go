@@ -13,6 +13,8 @@ const (
 	minShareDivisor = 16
 	// marginDivisor gives the part of a limit that is freed beyond the excess, so that checks can pause.
 	marginDivisor = 16
+	// tightDivisor gives the part of the connections' share above which socket buffers stop growing.
+	tightDivisor = 4
 	// minHeadroom is the growth between two checks in bytes, which is no smaller under a low limit.
 	minHeadroom = 64 << 20
 
@@ -63,6 +65,9 @@ func (l Limits) share(u Usage) int64 {
 	headroom := max(spare/(1+l.ShareFactor), min(spare/2, minHeadroom))
 	return max(spare-headroom, l.Memory/minShareDivisor)
 }
+
+// isTight reports whether the kernel's buffers should shrink, so that more transfers fit.
+func (l Limits) isTight(u Usage) bool { return l.Memory > 0 && u.Kernel > l.share(u)/tightDivisor }
 
 // SafeFor returns the shortest time in which a limit could be exceeded. It is negative if one is.
 func (l Limits) SafeFor(u Usage) time.Duration {

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -33,7 +34,8 @@ type Config struct {
 	Heap   func(context.Context) (allocated, resident int64, err error) // in bytes
 	// Relieve completes a Usage that has only Heap and Cached, and closes connections to free its Excess.
 	Relieve    func(context.Context, Usage) (Usage, error)
-	Refresh    time.Duration // the longest time between two calls of Relieve
+	Shrink     func(context.Context) error // makes slow transfers hold less, without ending any
+	Refresh    time.Duration               // the longest time between two calls of Relieve
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
 }
@@ -42,6 +44,7 @@ type Config struct {
 type Monitor struct {
 	c                     Config
 	kernel, ratio, failed prometheus.Gauge
+	shrink                run.Signal
 
 	// Only Run uses the fields below.
 	node       node
@@ -65,6 +68,7 @@ func New(c Config) (*Monitor, error) {
 	m := &Monitor{
 		c:      c,
 		node:   newNode(),
+		shrink: run.NewSignal(),
 		kernel: gauge("aether_envoy_socket_memory_bytes", "Kernel memory of Envoy's TCP sockets."),
 		ratio:  gauge("aether_envoy_connection_memory_ratio", "Memory of Envoy's connections, as a fraction of the amount at which some are closed."),
 		failed: gauge("aether_envoy_shedding_failed", "1 while Envoy's sockets cannot be measured or closed, otherwise 0."),
@@ -75,17 +79,39 @@ func New(c Config) (*Monitor, error) {
 // Run enforces the limits until ctx is done.
 func (m *Monitor) Run(ctx context.Context) error {
 	defer m.node.close()
+	var shrinker sync.WaitGroup
+	defer shrinker.Wait()
+	shrinker.Go(func() { m.shrinkOnDemand(ctx) })
 	return run.Loop(ctx, nil, func(ctx context.Context) time.Time {
 		began := time.Now()
 		wait, err := m.check(ctx)
 		if ctx.Err() == nil {
 			m.report(err)
 		}
+		if m.c.Limits.isTight(m.measured) {
+			m.shrink.Send()
+		}
 		if wait < 0 {
 			return time.Now().Add(shedInterval)
 		}
 		return time.Now().Add(max(min(wait-time.Since(began), run.UntilTick(maxInterval)), minInterval))
 	})
+}
+
+// shrinkOnDemand runs beside the checks until ctx is done, because a busy Envoy must not delay them.
+func (m *Monitor) shrinkOnDemand(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.shrink:
+		}
+		err := m.c.Shrink(ctx)
+		if err != nil {
+			m.c.Log.Debug("shrink the buffers of slow transfers", logkey.Error, err)
+		}
+		_ = run.Sleep(ctx, maxInterval) // the loop checks ctx
+	}
 }
 
 // check returns how long no limit can be exceeded.

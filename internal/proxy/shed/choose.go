@@ -22,16 +22,17 @@ func sortByRank(list []candidate) {
 	slices.SortFunc(list, func(a, b candidate) int { return cmp.Compare(b.rank(), a.rank()) })
 }
 
-// choose returns the sockets of the highest rank that together free an amount. It reorders list.
-func choose(list []candidate, amount int64) (chosen []envoyadmin.Socket) {
+// choose returns the sockets of the highest rank that together free an amount, and the part of it that remains.
+// It reorders list.
+func choose(list []candidate, amount int64, withLastResort bool) (chosen []envoyadmin.Socket, remaining int64) {
 	sortByRank(list)
 	for _, lastResort := range []bool{false, true} {
 		for _, c := range list {
-			if amount > 0 && c.lastResort == lastResort {
+			if amount > 0 && c.lastResort == lastResort && (withLastResort || !lastResort) {
 				chosen = append(chosen, *c.Socket)
 				amount -= c.weight()
 			}
 		}
 	}
-	return chosen
+	return chosen, amount
 }

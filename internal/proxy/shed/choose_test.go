@@ -50,7 +50,7 @@ func TestOrderOfShedding(t *testing.T) {
 		"never those that hold nothing":                {[]socket{answered, longPoll, pooled}, 100 * mib, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := choose(weigh(tt.sockets, uploads{}.next(listOf(tt.sockets...)), mib), tt.amount)
+			got, _ := choose(weigh(tt.sockets, uploads{}.next(listOf(tt.sockets...)), mib), tt.amount, true)
 			if !slices.Equal(got, tt.want) {
 				t.Errorf("got %+v, want %+v", got, tt.want)
 			}

@@ -18,8 +18,7 @@ import (
 const (
 	// shareFactor gives the connections two thirds of the memory that Envoy has to spare.
 	shareFactor = 2
-	// streamDivisor gives the part of the memory for the socket buffers of stalled HTTP/2 downloads. With default
-	// settings, they fill the heap first.
+	// streamDivisor gives the part of the memory for the socket buffers of stalled HTTP/2 downloads.
 	streamDivisor = 4
 
 	refresh   = 10 * time.Second
@@ -31,6 +30,7 @@ type Config struct {
 	Limits     bootstrap.Limits
 	Socket     string                                                       // see bootstrap.ShedSocket
 	Heap       func(context.Context) (allocated, resident int64, err error) // in bytes
+	SetRuntime func(ctx context.Context, key, value string) error           // see envoyadmin.Client
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
 }
@@ -45,6 +45,7 @@ type Shedder struct {
 
 	// Only Run uses the fields below.
 	uploads uploads
+	streams streamResets
 	warned  time.Time
 }
 
@@ -52,14 +53,14 @@ type Shedder struct {
 func New(c Config) (*Shedder, error) {
 	s := &Shedder{
 		limits: pressure.Limits{Memory: c.Limits.Memory, Heap: c.Limits.Heap, ShareFactor: shareFactor},
-		envoy:  envoyadmin.NewSocketClient(c.Socket), log: c.Log,
+		envoy:  envoyadmin.NewSocketClient(c.Socket), log: c.Log, streams: streamResets{setRuntime: c.SetRuntime},
 		closed: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "aether_proxy_shed_connections_total", Help: "Connections that the proxy closed to keep Envoy within its memory limit.",
 		}),
 	}
 	var err error
 	s.monitor, err = pressure.New(pressure.Config{
-		Limits: s.limits, Heap: c.Heap, Relieve: s.relieve, Refresh: refresh, Log: c.Log, Registerer: c.Registerer,
+		Limits: s.limits, Heap: c.Heap, Relieve: s.relieve, Shrink: s.envoy.ShrinkBacklogs, Refresh: refresh, Log: c.Log, Registerer: c.Registerer,
 	})
 	if err != nil {
 		return nil, err
@@ -87,11 +88,13 @@ func (s *Shedder) relieve(ctx context.Context, u pressure.Usage) (pressure.Usage
 	u.Kernel = list.Memory + list.Count*pressure.SocketSize
 	u.Heaviest = total(candidates, u.Heap)
 
-	closed, err := s.envoy.Abort(ctx, choose(candidates, s.limits.Excess(u).Memory))
+	chosen, remaining := choose(candidates, s.limits.Excess(u).Memory, s.streams.areTooSlow(s.limits, u))
+	closed, err := s.envoy.Abort(ctx, chosen)
 	s.closed.Add(float64(closed))
-	if closed > 0 && time.Since(s.warned) > warnEvery {
+	streamErr := s.streams.free(ctx, u.Heap, remaining)
+	if (closed > 0 || remaining > 0) && time.Since(s.warned) > warnEvery {
 		s.warned = time.Now()
 		s.log.Warn("closing the heaviest connections, because Envoy is short of memory; add replicas or raise its memory limit")
 	}
-	return u, err
+	return u, errors.Join(err, streamErr)
 }

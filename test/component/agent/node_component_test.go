@@ -96,7 +96,7 @@ func newNode(t *testing.T, c *cluster) *node {
 			RegistryDir: in("registry"), CNISocket: in("run/cni.sock"), CNIBinDir: in("bin"), CNIConfDir: in("conf"), CNIPlugin: in("aether-cni"), NetnsDir: in("netns"),
 		},
 		NodeName: nodeName, RegistrarEndpoint: "https://" + registrarAddress, MeshConfigPath: in("etc/mesh-config.yaml"), AccessLog: in("access.log"),
-		Timing: lifecycle.Timing{Settle: time.Second, Missing: 200 * time.Millisecond}, ReceiveBufferKiB: agent.DefaultReceiveBufferKiB,
+		Timing: lifecycle.Timing{Settle: time.Second, Missing: 200 * time.Millisecond},
 	}}
 	t.Cleanup(n.inspect.Close)
 	return n

@@ -23,7 +23,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
-	"aether.io/aether/internal/mesh/agent"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/plan"
 	"aether.io/aether/internal/model/mesh"
@@ -64,7 +63,6 @@ type rig struct {
 
 func newRig(t testing.TB, c plan.Config) *rig {
 	t.Helper()
-	c.ReceiveBuffer = agent.DefaultReceiveBufferKiB
 	program := programs.Envoy(t)
 	c.Node = node
 	r := &rig{t: t, dir: t.TempDir(), planner: plan.New(c), slot: c.Slot, ca: keypair.Authority(t, "mesh", nil)}

@@ -70,7 +70,7 @@ func New(c Config) (*Enforcer, error) {
 	e := &Enforcer{c: c, closed: closed, envoy: envoyadmin.NewSocketClient(c.Socket), lostWarning: rate.Sometimes{Interval: time.Hour}}
 	var err error
 	e.monitor, err = pressure.New(pressure.Config{
-		Limits: c.Limits, Heap: c.Heap, Relieve: e.relieve, Refresh: refresh, Log: c.Log, Registerer: c.Registerer,
+		Limits: c.Limits, Heap: c.Heap, Relieve: e.relieve, Shrink: e.envoy.ShrinkBacklogs, Refresh: refresh, Log: c.Log, Registerer: c.Registerer,
 	})
 	if err != nil {
 		return nil, err
