@@ -9,7 +9,7 @@ import (
 
 // Base is the version that this source tree is, or will be, released as. The Makefile reads this line,
 // and a test checks that the charts have the same version.
-const Base = "0.4.0"
+const Base = "0.5.0"
 
 // These are variables only so that the linker can set them with -X. They are empty in a plain go build
 // and in tests.

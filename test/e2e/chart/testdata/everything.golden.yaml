@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -49,8 +49,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -84,8 +84,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -107,8 +107,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -131,8 +131,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -146,8 +146,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -163,8 +163,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -351,8 +351,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -469,8 +469,8 @@ kind: ClusterRole
 metadata:
   name: aether-view:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -491,8 +491,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -509,8 +509,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -555,8 +555,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -577,8 +577,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -594,8 +594,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -612,8 +612,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -635,8 +635,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -656,8 +656,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -809,8 +809,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1029,8 +1029,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1067,8 +1067,8 @@ kind: GatewayClass
 metadata:
   name: edge
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether

@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -21,8 +21,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -38,8 +38,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -67,7 +67,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -214,8 +214,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -327,8 +327,8 @@ kind: ClusterRole
 metadata:
   name: aether-view:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -349,8 +349,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -367,8 +367,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -404,8 +404,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -422,8 +422,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -445,8 +445,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -468,7 +468,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: ca89b74b20b8a37463294885b43982fd7d44fc5d2d5a8cb41df2c01738840606
+        checksum/proxy-template: de6ad800161d68f87662da1b5fb1267cbb4a89a8d4910f588d473af1f7eb124f
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -494,7 +494,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.invalid/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -570,8 +570,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -616,7 +616,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:

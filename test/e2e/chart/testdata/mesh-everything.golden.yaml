@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -58,8 +58,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -89,8 +89,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -125,8 +125,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -155,8 +155,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -178,8 +178,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -201,8 +201,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -225,8 +225,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -240,8 +240,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -255,8 +255,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -270,8 +270,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -287,8 +287,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -318,7 +318,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -478,8 +478,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -566,8 +566,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -621,8 +621,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -645,8 +645,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -661,8 +661,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -676,8 +676,8 @@ kind: ClusterRole
 metadata:
   name: aether-view:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -698,8 +698,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -714,8 +714,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -730,8 +730,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -748,8 +748,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -795,8 +795,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -817,8 +817,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -834,8 +834,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -851,8 +851,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -868,8 +868,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -886,8 +886,8 @@ metadata:
   name: aether-registrar:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -903,8 +903,8 @@ metadata:
   name: aether-registrar:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -920,8 +920,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -943,8 +943,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -964,8 +964,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -985,8 +985,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1267,8 +1267,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1290,7 +1290,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 9b6ce3858bbff0500eb486b275edbdb16cb8079e075a6f74da6c4d3301c15643
+        checksum/proxy-template: 0facbbd40b0487a43303054ab5699fffe29e2d4549d47fe738b1bb18d8170f05
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1323,7 +1323,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.invalid/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -1425,8 +1425,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1563,8 +1563,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1611,7 +1611,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1770,8 +1770,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1811,8 +1811,8 @@ kind: GatewayClass
 metadata:
   name: coxswain
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1828,8 +1828,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1851,8 +1851,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 automountServiceAccountToken: false
 ---
 # Source: aether/templates/mesh-removal.yaml
@@ -1869,8 +1869,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -1893,8 +1893,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 rules:
   # Find the nodes that may fail to run a cleanup pod.
   - apiGroups: [""]
@@ -1915,8 +1915,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal-nodes:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1936,8 +1936,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -1975,8 +1975,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-mesh-removal}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1996,8 +1996,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -2017,8 +2017,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -2034,8 +2034,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
   annotations:
     helm.sh/hook: pre-delete
     # A failed Job stays, because its log names the problem.

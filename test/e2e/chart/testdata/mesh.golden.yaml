@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -29,8 +29,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -52,8 +52,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -76,8 +76,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -91,8 +91,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -106,8 +106,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -121,8 +121,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -137,8 +137,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -157,8 +157,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -186,7 +186,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -333,8 +333,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -454,8 +454,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -478,8 +478,8 @@ kind: ClusterRole
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -493,8 +493,8 @@ kind: ClusterRole
 metadata:
   name: aether-view:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -515,8 +515,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -531,8 +531,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -547,8 +547,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-registrar-nodes:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -565,8 +565,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -612,8 +612,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -634,8 +634,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -651,8 +651,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -669,8 +669,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -692,8 +692,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -713,8 +713,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -734,8 +734,8 @@ metadata:
   name: aether-agent
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -795,7 +795,7 @@ spec:
       priorityClassName: system-node-critical
       initContainers:
         - name: aether-agent
-          image: "aether.invalid/aether-agent:0.4.0"
+          image: "aether.invalid/aether-agent:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -998,8 +998,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1021,7 +1021,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 936a688e955aa882992457b3814e64ac29e70fcade5baef0b61bba8e067c1fd4
+        checksum/proxy-template: a5d1de0844b86bf9a8a967e949167123a977649580c8423e5a977d4721201b22
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -1047,7 +1047,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.invalid/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -1137,8 +1137,8 @@ metadata:
   name: aether-registrar
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1182,7 +1182,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-registrar
-          image: "aether.invalid/aether-registrar:0.4.0"
+          image: "aether.invalid/aether-registrar:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - --pod-name=$(POD_NAME)
@@ -1251,8 +1251,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1297,7 +1297,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -1443,8 +1443,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1480,8 +1480,8 @@ kind: GatewayClass
 metadata:
   name: coxswain
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1497,8 +1497,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1520,8 +1520,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 automountServiceAccountToken: false
 ---
 # Source: aether/templates/mesh-removal.yaml
@@ -1538,8 +1538,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 rules:
   - apiGroups: [""]
     resources: [pods]
@@ -1562,8 +1562,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 rules:
   # Find the nodes that may fail to run a cleanup pod.
   - apiGroups: [""]
@@ -1584,8 +1584,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1604,8 +1604,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "aether-mesh-removal-nodes:aether-system"}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1625,8 +1625,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -1664,8 +1664,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aether-mesh-removal}
 subjects:
   - {kind: ServiceAccount, name: aether-mesh-removal, namespace: aether-system}
@@ -1681,8 +1681,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
   annotations:
     helm.sh/hook: pre-delete
     # A failed Job stays, because its log names the problem.
@@ -1712,7 +1712,7 @@ spec:
         kubernetes.io/os: linux
       containers:
         - name: aetherctl
-          image: "aether.invalid/aetherctl:0.4.0"
+          image: "aether.invalid/aetherctl:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - mesh
@@ -1722,7 +1722,7 @@ spec:
             - --drain=30s
             - --timeout=60s
             # The other flags apply only if the agent DaemonSet was deleted.
-            - --image=aether.invalid/aether-agent:0.4.0
+            - --image=aether.invalid/aether-agent:0.5.0
             - --image-pull-policy=IfNotPresent
             - --node-selector=kubernetes.io/os=linux
             - "--cni-bin-dir=/opt/cni/bin"

@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -29,8 +29,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -53,8 +53,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -68,8 +68,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -85,8 +85,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -114,7 +114,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -261,8 +261,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller-namespaces:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -345,8 +345,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -396,8 +396,8 @@ kind: ClusterRole
 metadata:
   name: aether-view:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -418,8 +418,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -436,8 +436,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -474,8 +474,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -496,8 +496,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -513,8 +513,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: billing
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -530,8 +530,8 @@ metadata:
   name: aether-controller-namespaces:aether-system
   namespace: shop
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -547,8 +547,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -564,8 +564,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -582,8 +582,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -605,8 +605,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -626,8 +626,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -649,7 +649,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 936a688e955aa882992457b3814e64ac29e70fcade5baef0b61bba8e067c1fd4
+        checksum/proxy-template: a5d1de0844b86bf9a8a967e949167123a977649580c8423e5a977d4721201b22
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -675,7 +675,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.invalid/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -756,8 +756,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -802,7 +802,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -948,8 +948,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -989,8 +989,8 @@ kind: GatewayClass
 metadata:
   name: shops
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -1006,8 +1006,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether

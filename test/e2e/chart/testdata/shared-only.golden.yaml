@@ -6,8 +6,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -29,8 +29,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -53,8 +53,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -68,8 +68,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -84,8 +84,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -104,8 +104,8 @@ metadata:
   name: aether-proxy-template
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -133,7 +133,7 @@ data:
         kubernetes.io/os: linux
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -280,8 +280,8 @@ kind: ClusterRole
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -368,8 +368,8 @@ kind: ClusterRole
 metadata:
   name: aether-view:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -390,8 +390,8 @@ kind: ClusterRoleBinding
 metadata:
   name: aether-controller:aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -408,8 +408,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -461,8 +461,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -483,8 +483,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -500,8 +500,8 @@ metadata:
   name: aether-controller-ca
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -518,8 +518,8 @@ metadata:
   name: coxswain-controller-discovery
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -541,8 +541,8 @@ metadata:
   name: aether-controller-webhook
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -562,8 +562,8 @@ metadata:
   name: aether-controller
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -585,7 +585,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: 936a688e955aa882992457b3814e64ac29e70fcade5baef0b61bba8e067c1fd4
+        checksum/proxy-template: a5d1de0844b86bf9a8a967e949167123a977649580c8423e5a977d4721201b22
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -611,7 +611,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: aether-controller
-          image: "aether.invalid/aether-controller:0.4.0"
+          image: "aether.invalid/aether-controller:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - --release-namespace=aether-system
@@ -694,8 +694,8 @@ metadata:
   name: coxswain-shared-proxy
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -740,7 +740,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       initContainers:
         - name: aether-proxy
-          image: "aether.invalid/aether-proxy:0.4.0"
+          image: "aether.invalid/aether-proxy:0.5.0"
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:
@@ -886,8 +886,8 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: aether-controller-webhook.aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -923,8 +923,8 @@ kind: GatewayClass
 metadata:
   name: coxswain
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -940,8 +940,8 @@ metadata:
   name: default
   namespace: aether-system
   labels:
-    helm.sh/chart: aether-0.4.0
-    app.kubernetes.io/version: "0.4.0"
+    helm.sh/chart: aether-0.5.0
+    app.kubernetes.io/version: "0.5.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
     app.kubernetes.io/instance: aether
@@ -959,8 +959,8 @@ metadata:
     app.kubernetes.io/instance: aether
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: aether
-    app.kubernetes.io/version: 0.4.0
-    helm.sh/chart: aether-0.4.0
+    app.kubernetes.io/version: 0.5.0
+    helm.sh/chart: aether-0.5.0
     release: prometheus
 spec:
   selector:
