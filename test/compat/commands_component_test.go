@@ -173,6 +173,16 @@ func exitCodes(t *testing.T, tr tree) names {
 			"aetherctl tap route shop --state-dir absent",
 		)
 	}
+	if tr.since("0.4.0") {
+		lines = append(lines,
+			"aetherctl analyze --namespace shop --kubeconfig absent",
+			"aetherctl compare 127.0.0.1 127.0.0.2 ingress.yaml --dry-run",
+			"aetherctl compare 127.0.0.1 127.0.0.2 absent.yaml --dry-run",
+			"aetherctl mesh end-drain --kubeconfig absent",
+			"aetherctl policy audit --kubeconfig absent",
+			"aetherctl tap gateway web --state-dir absent",
+		)
+	}
 	for _, line := range lines {
 		found.addf("%s: exit %d", line, tr.run(t, dir, line).code)
 	}

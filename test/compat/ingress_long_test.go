@@ -12,9 +12,9 @@ import (
 	"aether.io/aether/test/framework/must"
 )
 
-// The release ignored these annotations. Its proxy must keep serving their Ingresses under a newer controller.
+// Version 0.3.0 ignores these annotations. Its proxy must keep serving their Ingresses under a newer controller.
 func TestLongReleasedProxyKeepsServingIngresses(t *testing.T) {
-	s, in, bin := startRelease(t, build.LatestRelease())
+	s, in, bin := startRelease(t, build.FirstIngressRelease())
 	const check, local = "auth-url=http://shop.default.svc.cluster.local/", "whitelist-source-range=127.0.0.0/8"
 	const users = "---\n{apiVersion: v1, kind: Secret, metadata: {name: users}, stringData: {auth: 'ann:{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g='}}\n"
 	must.Get(in.Write("ingresses.yaml", ingressClass+users+

@@ -26,7 +26,7 @@ spec: {targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: %[
 
 // The proxy of 0.3.0 has no firewall, but has another processor on the same socket.
 func TestLongReleasedProxyFailsClosedOnTheFirewall(t *testing.T) {
-	s, in, bin := startRelease(t, build.LatestRelease())
+	s, in, bin := startRelease(t, build.FirstIngressRelease())
 	replaceController(t, in, bin)
 	s.addRoute(t, in, "after-upgrade")
 

@@ -29,6 +29,9 @@ import (
 func runtimeNames(t *testing.T, tr tree) names {
 	s := newStandalone(t)
 	in := s.start(t, tr.bin)
+	if tr.since("0.4.0") {
+		s.addProtectedRoutes(t, in) // The firewall's metrics appear with its first requests.
+	}
 	s.degrade(t, in)
 	s.awaitState(t, "logs/access.log", "after-degrade")
 	s.awaitState(t, "status/httproute/default/after-degrade.yaml", "reason: Programmed")

@@ -123,7 +123,7 @@ func reasons(t *testing.T, tr tree) names {
 	return found
 }
 
-var metricName = regexp.MustCompile(`^(aether|coxswain)_[a-z_]*[a-z]$`)
+var metricName = regexp.MustCompile(`^(aether|coxswain|envoy_aether)_[a-z_]*[a-z]$`)
 
 // metricNames extracts metric names. It also resolves names that a helper function in the same file
 // builds as "prefix_" + argument, with an optional "_total".
@@ -177,17 +177,37 @@ func (tr tree) declarations(t *testing.T, pattern *regexp.Regexp) (specs []*ast.
 var promisedConstant = regexp.MustCompile(`^(discovery\.WireVersion|hcm\.(accessHeader|[A-Z]\w+Total|(Access|Egress)StatsPrefix)|` +
 	`(authpolicy|trafficpolicy|httprule|nginx)\.[dD]efault[A-Z]\w*)$`)
 
-// constants extracts the wire version, and the mesh's denial header and counters.
+// qualifiedConstants has a pattern of names for each package. They are recorded with the package, because several
+// policies have a default of the same name.
+var qualifiedConstants = map[string]string{
+	"authpolicy":       `[dD]efault[A-Z]\w*`,
+	"authservice":      `callerHeader`,
+	"hcm":              `FailureHeader`,
+	"inspectionpolicy": `[dD]efault[A-Z]\w*`,
+	"podpolicy":        `[dD]efault[A-Z]\w*`,
+	"traffic":          `SharedLimitPrefix`,
+}
+
+// constants extracts the wire version, and the mesh's headers and denial counters.
 // It also extracts the policy, route and annotation defaults that no schema states.
 func constants(t *testing.T, tr tree) names {
 	found := names{}
-	for _, spec := range tr.declarations(t, promisedConstant) {
-		switch value := spec.Values[0].(type) {
-		case *ast.BasicLit, *ast.BinaryExpr:
-			found.addf("%s = %s", spec.Names[0].Name, types.ExprString(value))
+	found.addConstants("", tr.declarations(t, promisedConstant))
+	if tr.since("0.4.0") {
+		for name, pattern := range qualifiedConstants {
+			found.addConstants(name+".", tr.declarations(t, regexp.MustCompile(`^`+name+`\.`+pattern+`$`)))
 		}
 	}
 	return found
+}
+
+func (n names) addConstants(prefix string, specs []*ast.ValueSpec) {
+	for _, spec := range specs {
+		switch value := spec.Values[0].(type) {
+		case *ast.BasicLit, *ast.BinaryExpr:
+			n.addf("%s%s = %s", prefix, spec.Names[0].Name, types.ExprString(value))
+		}
+	}
 }
 
 // jsonFields extracts the names in JSON struct tags. They include the fields of pages and files that only
@@ -208,7 +228,8 @@ func jsonFields(t *testing.T, tr tree) names {
 	return found
 }
 
-var goldenOutput = regexp.MustCompile(`^(analyze|check|explain|status|tap|top|trace|(ca|config|get|identity|mesh|standalone)-\w+)\.json$`)
+var goldenOutput = regexp.MustCompile(
+	`^(analyze|check|compare|explain|status|tap|top|trace|(ca|compare|config|get|identity|mesh|policy|standalone)-[\w-]+)\.json$`)
 
 // jsonOutput extracts fields from the golden files of aetherctl's own tests, which set every
 // optional field of its JSON output.

@@ -3,7 +3,9 @@
 package compat_test
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -173,13 +175,42 @@ func (s standalone) checkDegradedIngresses(t *testing.T) {
 	if err := s.certificate.CheckRoutes(t.Context(), "127.0.0.1", s.config.Offset, "stale"); err != nil {
 		t.Error(err)
 	}
-	req := must.Get(http.NewRequest(http.MethodGet, "http://"+s.httpAddress()+"/"+strings.Repeat("0", 400), http.NoBody))(t)
-	req.Host, req.Close = "rejected.example.com", true
-	resp := must.Get((&http.Client{Timeout: time.Minute}).Do(req))(t)
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusServiceUnavailable {
-		t.Errorf("the quarantined Ingress responds with %s, want 503", resp.Status)
+	err := s.expectStatus(t, http.StatusServiceUnavailable, "rejected.example.com/"+strings.Repeat("0", 400), nil)
+	if err != nil {
+		t.Errorf("the quarantined Ingress: %v", err)
 	}
+}
+
+// expectStatus requests a target, given as host/path, and returns an error for any other status than want.
+func (s standalone) expectStatus(t *testing.T, want int, target string, header http.Header) error {
+	t.Helper()
+	req := must.Get(http.NewRequest(http.MethodGet, "http://"+target, http.NoBody))(t)
+	req.URL.Host = s.httpAddress()
+	req.Close = true
+	maps.Copy(req.Header, header)
+	resp, err := (&http.Client{Timeout: time.Minute}).Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	return wait.Expect(resp.StatusCode == want, "%.40s responds with %s, want %d", target, resp.Status, want)
+}
+
+// addProtectedRoutes adds a route behind the firewall, and another that requires an API key.
+func (s standalone) addProtectedRoutes(t *testing.T, in *instance.Instance) {
+	t.Helper()
+	must.Get(in.Write("protected.yaml", fixture.ProtectedRoutes()))(t)
+	wait.For(t, "the routes are protected", func() error { return s.checkProtectedRoutes(t) }, patiently)
+}
+
+func (s standalone) checkProtectedRoutes(t *testing.T) error {
+	t.Helper()
+	return errors.Join(
+		s.expectStatus(t, http.StatusOK, fixture.FirewallHost, nil),
+		s.expectStatus(t, http.StatusForbidden, fixture.FirewallHost+fixture.RestrictedDir+"/", nil),
+		s.expectStatus(t, http.StatusOK, fixture.APIKeyHost, fixture.APIKeyHeader()),
+		s.expectStatus(t, http.StatusUnauthorized, fixture.APIKeyHost, nil),
+	)
 }
 
 func (s standalone) httpAddress() string {

@@ -148,6 +148,7 @@ func TestRenamedNamesAreDetected(t *testing.T) {
 		"commands": {"aetherctl config get --effective"},
 		"crds": {
 			`AuthPolicy/v1.status.ancestors[].ancestorRef.kind default "Gateway"`, "GatewayParameters/v1.spec.drainSeconds integer",
+			`InspectionPolicy/v1.status.ancestors[].ancestorRef.kind default "Gateway"`,
 			`TrafficPolicy/v1.status.ancestors[].ancestorRef.kind default "Gateway"`,
 		},
 		"helm-values": {

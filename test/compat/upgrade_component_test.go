@@ -35,18 +35,20 @@ func testStandaloneUpgrade(t *testing.T, from build.Release) {
 }
 
 // releasedState returns a stopped, degraded instance whose state a release wrote. If the release can rotate
-// its CA, it has done so. checkFeatures checks the Ingresses and the logins of a release that has them.
+// its CA, it has done so. checkFeatures checks the Ingresses, logins and protected routes of a release that has them.
 func releasedState(t *testing.T, from tree) (s standalone, checkFeatures func()) {
 	t.Helper()
-	s, checkFeatures = newStandalone(t), func() {}
+	s = newStandalone(t)
 	in := s.start(t, from.bin)
+	var checks []func()
 	if from.since("0.3.0") {
 		sessions := s.logIn(t, in)
 		s.addDegradedIngresses(t, in)
-		checkFeatures = func() {
-			s.checkDegradedIngresses(t)
-			sessions.Check(t)
-		}
+		checks = append(checks, func() { s.checkDegradedIngresses(t) }, func() { sessions.Check(t) })
+	}
+	if from.since("0.4.0") {
+		s.addProtectedRoutes(t, in)
+		checks = append(checks, func() { must.NoError(t, s.checkProtectedRoutes(t)) })
 	}
 	s.degrade(t, in)
 	if from.since("0.2.0") {
@@ -55,7 +57,11 @@ func releasedState(t *testing.T, from tree) (s standalone, checkFeatures func())
 		}
 	}
 	stop(t, in)
-	return s, checkFeatures
+	return s, func() {
+		for _, check := range checks {
+			check()
+		}
+	}
 }
 
 func testUpgradeKeepsState(t *testing.T, from tree) {
