@@ -55,6 +55,12 @@ func TestLongUpgradeFromTheFirstMeshReleaseLosesNoRequest(t *testing.T) {
 	s.checkChangesAndFinish()
 }
 
+func TestLongUpgradeFromTheFirstIngressReleaseLosesNoRequest(t *testing.T) {
+	s := newScenario(t, build.FirstIngressRelease(), ingressValues)
+	features := s.createIngressReleaseFeatures()
+	s.upgradeWith(features)
+}
+
 // applyNewRules allows bob one path, in fields that 0.2.0 does not know. Its controller and its agents
 // must keep denying bob's other requests. check waits until the rule applies, and deletes it.
 func (m strictMesh) applyNewRules() (check func()) {

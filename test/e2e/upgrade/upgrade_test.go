@@ -20,8 +20,20 @@ type feature interface {
 
 func TestUpgradeFromTheLatestReleaseLosesNoRequest(t *testing.T) {
 	s := newScenario(t, build.LatestRelease(), ingressValues)
-	features := []feature{s.gateways.createIngresses(), s.gateways.createLogin(), s.mesh.createHTTPRules(), s.mesh.createEgressPolicy()}
+	features := s.createIngressReleaseFeatures()
+	features = append(features, s.gateways.createProtectedRoutes())
+	features = append(features, s.mesh.createExclusions())
+	s.upgradeWith(features)
+}
+
+// createIngressReleaseFeatures creates the features of 0.3.0. The scenario needs ingressValues.
+func (s *scenario) createIngressReleaseFeatures() []feature {
 	s.gatewayCount++ // the chart's Gateway for Ingresses
+	return []feature{s.gateways.createIngresses(), s.gateways.createLogin(), s.mesh.createHTTPRules(), s.mesh.createEgressPolicy()}
+}
+
+// upgradeWith runs the rest of the scenario under the traffic of the features.
+func (s *scenario) upgradeWith(features []feature) {
 	s.prepare()
 	var stops []func()
 	for _, f := range features {
