@@ -40,6 +40,7 @@ func TestLongSharedLimits(t *testing.T) {
 	t.Run("keys", s.keys)
 	t.Run("installations", s.installations)
 	t.Run("released", s.releasedProxy)
+	t.Run("stored format", s.storedFormat)
 	t.Run("outages", s.outages)
 	t.Run("credentials", s.credentials)
 	t.Run("no controller", s.withoutController)
@@ -140,6 +141,17 @@ func (s suite) releasedProxy(t *testing.T) {
 	old := startProxy(t, bin, s.server, "test")
 	wait.Contains(t, "cannot share limits", func() string { return old.aetherctl(t, "status") })
 	proxies{old}.expect(t, "quota", newKey(), quota+5, quota)
+}
+
+// storedFormat checks that this tree and 0.4.0, the first release with shared limits, continue each other's counts.
+func (s suite) storedFormat(t *testing.T) {
+	released := must.Get(build.Revision(t.Context(), "../../..", "0.4.0", t.Output()))(t)
+	old := proxies{startProxy(t, filepath.Join(released, "bin"), s.server, "test")}
+	old.await(t, "ok: ")
+	key := newKey()
+	old.expect(t, "quota", key, quota/2, quota/2)
+	s.expect(t, "quota", key, quota, quota/2)
+	old.expect(t, "quota", key, 1, 0)
 }
 
 // signalUnderLoad signals the server while clients send requests below the limit.
