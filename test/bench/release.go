@@ -39,8 +39,8 @@ type releaseCase struct {
 
 func releaseCases() []*releaseCase {
 	return []*releaseCase{
-		{name: "ingresses", title: "Ingresses", start: ingress.StartIngresses, allHosts: true, target: certificateTarget},
-		{name: "listenersets", title: "ListenerSets", start: ingress.StartHTTPRoutes, target: certificateTarget},
+		{name: "ingresses", title: "Ingresses", start: ingress.StartIngresses, allHosts: true, target: noWorseTarget},
+		{name: "listenersets", title: "ListenerSets", start: ingress.StartHTTPRoutes, target: noWorseTarget},
 		{name: "http3", title: "Ingresses with HTTP/3", start: ingress.StartIngressesWithHTTP3},
 	}
 }

@@ -2,12 +2,11 @@ package main
 
 import "fmt"
 
-// The targets for this tree beside 0.3.0.
+// The targets for this tree beside the latest release.
 const (
-	certificateTarget = 0.1  // as a multiple of the baseline's time
-	noWorseTarget     = 1.05 // allows for the difference between identical sides
-	targetIngresses   = 10000
-	targetMiB         = 1100 // for targetIngresses
+	noWorseTarget   = 1.05 // as a multiple of the baseline's time; allows for the difference between identical sides
+	targetIngresses = 10000
+	targetMiB       = 1100 // for targetIngresses
 )
 
 // printRelease prints one table, with a section for each case.
