@@ -150,6 +150,8 @@ func (c Config) overloadManager() (*overloadv3.OverloadManager, error) {
 			{Name: actionPrefix + "reduce_timeouts", Triggers: between(reclaimAt, refuseAt), TypedConfig: timers},
 			// Envoy includes one more size class at each eighth of the range, and stops resetting at its end.
 			{Name: actionPrefix + "reset_high_memory_stream", Triggers: resets},
+			// This affects only HTTP/3, whose connections otherwise wait for their clients to close.
+			{Name: actionPrefix + "close_idle_http_connections", Triggers: above(refuseAt)},
 			{Name: actionPrefix + "disable_http_keepalive", Triggers: above(refuseAt)},
 			{Name: actionPrefix + "stop_accepting_requests", Triggers: above(refuseAt)},
 		},

@@ -29,7 +29,7 @@ func includedPrefixes() []string {
 func includedSuffixes() []string {
 	return []string{
 		// listeners and route tables
-		".downstream_cx_active", ".downstream_cx_total", ".downstream_cx_overflow",
+		".downstream_cx_active", ".downstream_cx_total", ".downstream_cx_overflow", ".downstream_cx_http3_active",
 		".downstream_rq_active", ".downstream_rq_total", ".downstream_rq_time", ".downstream_rq_too_large",
 		".downstream_rq_1xx", ".downstream_rq_2xx", ".downstream_rq_3xx", ".downstream_rq_4xx", ".downstream_rq_5xx",
 		".no_filter_chain_match", ".ssl.connection_error", ".ssl.handshake", ".lua.errors",

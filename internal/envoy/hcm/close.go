@@ -21,9 +21,10 @@ import (
 const (
 	lingerFilter = "aether.linger"
 
-	// stateHeader exists only inside lingerFilter. It starts with a digit if the whole request has arrived.
-	stateHeader = envoyHeaders + "aether-state"
-	stateFormat = "%REQUEST_DURATION%;%RESPONSE_CODE_DETAILS%"
+	// markHeader carries facts about a response to lingerFilter. Envoy removes this hop-by-hop header after the last filter.
+	markHeader = "proxy-connection"
+	// earlyMark is its value if the request has not ended.
+	earlyMark = ";"
 
 	// clientCloseTimeout is how long the mesh waits for an application to close an HTTP/2 connection after its last
 	// stream. It must be finite, because Go's client keeps a connection that is idle when it gets GOAWAY.
@@ -39,9 +40,9 @@ const (
 // closes the connection at once.
 const lingerScript = `function envoy_on_response(handle)
   local headers, info = handle:headers(), handle:streamInfo()
-  local state = headers:get("` + stateHeader + `")
-  headers:remove("` + stateHeader + `")
-  if state:find("^%d") or state:find(";http1.", 1, true) or info:protocol() == "HTTP/2" then
+  local mark = headers:get("` + markHeader + `")
+  local is_tunnel = headers:get(":status") == "101" or mark:find("^CONNECT;")
+  if is_tunnel or info:protocol() == "HTTP/2" or mark:find(";http1.", 1, true) then
     return
   end
   local client = info:downstreamDirectRemoteAddress()
@@ -53,35 +54,26 @@ const lingerScript = `function envoy_on_response(handle)
 end
 `
 
-// closeAfterFlush makes Envoy close a connection once the kernel has taken the last byte, however long that takes.
-// A client that is still sending would then get a reset, so a response that precedes the end of its request
-// gets a lingering close. The filter is the first, so that it has seen each request that another one answers.
-func closeAfterFlush(p *wire.Packer, m *hcmv3.HttpConnectionManager) {
-	m.DelayedCloseTimeout = durationpb.New(0)
-	mark := &headersv3.Mutations{ResponseMutations: []*mutationv3.HeaderMutation{set(stateHeader, stateFormat, overwrite)}}
-	// A response passes the filters in reverse order.
-	action := &compositev3.ExecuteFilterAction{FilterChain: &compositev3.FilterChainConfiguration{TypedConfig: []*corev3.TypedExtensionConfig{
-		p.Extension(lingerFilter, &luav3.Lua{DefaultSourceCode: wire.Text(lingerScript), SharedVmId: lingerFilter}),
-		p.Extension(lingerFilter+".mark", &headersv3.HeaderMutation{Mutations: mark}),
-	}}}
-	run := &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension(lingerFilter, action)}}
-	filter := httpFilter(p, lingerFilter, &compositev3.Composite{Matcher: wire.When(mayAnswerEarly(p), run)})
-	m.HttpFilters = append([]*hcmv3.HttpFilter{filter}, m.GetHttpFilters()...)
+// markEarly returns a response mutation that one of a manager's filters must have for closeAfterFlush. No matcher can
+// see whether a request has ended, and a filter only for this would add 2% to the CPU time of each request.
+func markEarly() *mutationv3.HeaderMutation {
+	return set(markHeader, "%REQUEST_DURATION%"+earlyMark, overwrite)
 }
 
-// mayAnswerEarly keeps the script, which adds an eighth to a request's CPU time, away from common requests: GET, and
-// those that succeed without a body, with one below 10,000 bytes, or with gRPC. No matcher can see whether a request
-// has ended, or whether it has chunks.
-func mayAnswerEarly(p *wire.Packer) *predicate {
-	prefix := func(text string) *matchv3.StringMatcher {
-		return &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Prefix{Prefix: text}}
-	}
-	brief := wire.AnyOf(
-		p.HasHeader("length", "content-length", wire.MatcherRegex(`[0-9]{1,4}`)),
-		p.HasHeader("type", "content-type", prefix("application/grpc")),
-		methodIn(p, "HEAD", "OPTIONS", "DELETE"),
-	)
-	return wire.Not(wire.AnyOf(methodIn(p, "GET"), wire.AllOf(p.HasStatus(prefix("2")), brief)))
+// closeAfterFlush makes Envoy close a connection once the kernel has taken the last byte, however long that takes.
+// A client that is still sending would then get a reset, so a response that precedes the end of its request
+// gets a lingering close, unless it opens a tunnel. A response passes the filters in reverse order.
+func closeAfterFlush(p *wire.Packer, m *hcmv3.HttpConnectionManager) {
+	m.DelayedCloseTimeout = durationpb.New(0)
+	describe := &headersv3.Mutations{ResponseMutations: []*mutationv3.HeaderMutation{set(markHeader, "%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%", overwrite)}}
+	action := &compositev3.ExecuteFilterAction{FilterChain: &compositev3.FilterChainConfiguration{TypedConfig: []*corev3.TypedExtensionConfig{
+		p.Extension(lingerFilter, &luav3.Lua{DefaultSourceCode: wire.Text(lingerScript), SharedVmId: lingerFilter}),
+		p.Extension(lingerFilter+".describe", &headersv3.HeaderMutation{Mutations: describe}),
+	}}}
+	early := p.HasResponseHeader(markHeader, earlyMark)
+	run := &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{Action: p.MatcherExtension(lingerFilter, action)}}
+	filter := httpFilter(p, lingerFilter, &compositev3.Composite{Matcher: wire.When(early, run)})
+	m.HttpFilters = append([]*hcmv3.HttpFilter{filter}, m.GetHttpFilters()...)
 }
 
 // configureClose lets HTTP/2 clients close first, because they send window updates for as long as they read.

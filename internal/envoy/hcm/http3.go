@@ -42,6 +42,8 @@ func (c Config) configureHTTP3(m *hcmv3.HttpConnectionManager) error {
 	if c.QUIC {
 		m.CodecType, m.HttpProtocolOptions, m.Http2ProtocolOptions = hcmv3.HttpConnectionManager_HTTP3, nil, nil
 		m.Http3ProtocolOptions = &corev3.Http3ProtocolOptions{QuicProtocolOptions: c.QUICOptions(), AllowExtendedConnect: true}
+		// A client may drop its unread data when a QUIC connection closes, so it should close first (ADR 0100).
+		m.DelayedCloseTimeout = durationpb.New(stalledClientTimeout)
 	}
 	if !c.AltSvc {
 		return nil

@@ -190,6 +190,9 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		filters[len(filters)-1].Disabled = !p.Collector
 		restore.ResponseMutations = []*mutationv3.HeaderMutation{remove(mesh.RetriableHeader)}
 	}
+	if !p.HTTP2 {
+		restore.ResponseMutations = append(restore.ResponseMutations, markEarly())
+	}
 	use("aether.restore", &headersv3.HeaderMutation{Mutations: restore})
 	if !p.Inbound && !p.Egress {
 		use(peerFailureFilter, savePeerFailure())

@@ -22,6 +22,9 @@ func (c Config) trailers() *headermutationv3.HeaderMutation {
 		list = append(list, remove(name))
 	}
 	m := &headermutationv3.Mutations{RequestTrailersMutations: list}
+	if !c.QUIC {
+		m.ResponseMutations = append(m.ResponseMutations, markEarly())
+	}
 	if c.Collector {
 		m.RequestMutations = restoreTrace()
 	}

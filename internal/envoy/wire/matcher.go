@@ -57,9 +57,11 @@ func (p *Packer) HasHeader(name, header string, value *matchv3.StringMatcher) *P
 	return Matches(p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: header}), value)
 }
 
-// HasStatus is true if the status of a response matches. It postpones the decision until the response starts.
-func (p *Packer) HasStatus(value *matchv3.StringMatcher) *Predicate {
-	return Matches(p.MatcherExtension("status", &inputv3.HttpResponseHeaderMatchInput{HeaderName: ":status"}), value)
+// HasResponseHeader is true if a response has a header with exactly that value. It postpones the decision until the
+// response starts.
+func (p *Packer) HasResponseHeader(header, value string) *Predicate {
+	input := p.MatcherExtension(header, &inputv3.HttpResponseHeaderMatchInput{HeaderName: header})
+	return Matches(input, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: value}})
 }
 
 // Matches is true if an input has a matching value.

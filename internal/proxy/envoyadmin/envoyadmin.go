@@ -75,17 +75,17 @@ func (c *Client) Connections(ctx context.Context) (int, error) {
 
 // Requests returns the number of active downstream requests.
 func (c *Client) Requests(ctx context.Context) (int, error) {
-	return c.sum(ctx, "downstream_rq_active", func(name string) bool { return !strings.HasPrefix(name, "http.admin.") })
+	return c.sum(ctx, "downstream_rq_active", isManagerTotal)
 }
 
-// Transfers returns the number of active requests, and of connections without HTTP.
+// Transfers returns the number of active requests, and of connections that may be transferring without one: those without
+// HTTP, and those with HTTP/3, whose undelivered data the kernel does not show.
 func (c *Client) Transfers(ctx context.Context) (int, error) {
 	all, allErr := c.Connections(ctx)
-	parsed, parsedErr := c.sum(ctx, "downstream_cx_active", func(name string) bool {
-		return strings.HasPrefix(name, "http.") && !strings.HasPrefix(name, "http.admin.")
-	})
+	parsed, parsedErr := c.sum(ctx, "downstream_cx_active", isManagerTotal)
+	quic, quicErr := c.sum(ctx, "downstream_cx_http3_active", isManagerTotal)
 	requests, requestsErr := c.Requests(ctx)
-	return requests + max(all-parsed, 0), cmp.Or(allErr, parsedErr, requestsErr)
+	return requests + quic + max(all-parsed, 0), cmp.Or(allErr, parsedErr, quicErr, requestsErr)
 }
 
 // sum adds up the gauges whose names end in suffix and satisfy include.
@@ -125,6 +125,11 @@ func (c *Client) Counters(ctx context.Context, filter string) (map[string]uint64
 		}
 	}
 	return out, nil
+}
+
+// isManagerTotal reports whether name belongs to a connection manager other than that of the admin interface.
+func isManagerTotal(name string) bool {
+	return strings.HasPrefix(name, "http.") && !strings.HasPrefix(name, "http.admin.")
 }
 
 // isListenerTotal reports whether name is a listener's total, as opposed to a per-worker, admin or

@@ -20,7 +20,7 @@ func requestDifferences() []Difference {
 	return []Difference{
 		{
 			"Answers before the end of an upload", "usually reach the client",
-			"can become a reset or an error, if the client does not read while it sends or the backend closes the connection", "http.md#responses-during-an-upload",
+			"can become an error, if the backend closes the connection without reading the body", "http.md#responses-during-an-upload",
 		},
 		{"A body above the limit that also fails a check", "413", "can get the check's denial", ""},
 		{"Bodies of gRPC-Web calls to HTTP/2 backends, or on converted routes", "buffered", "streamed", "trafficpolicy.md#request-buffering"},
