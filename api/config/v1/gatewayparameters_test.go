@@ -122,3 +122,16 @@ func TestEffectiveGatewayParametersReturnsDeepCopy(t *testing.T) {
 		t.Error("changing the result changed the argument")
 	}
 }
+
+func TestOneBackendWindowKeepsTheSmallDefaultOfTheOther(t *testing.T) {
+	for want, set := range map[[2]int32]configv1.HTTP2Windows{
+		{512, 16384}: {StreamWindowKiB: new(int32(512))},
+		{128, 1024}:  {ConnectionWindowKiB: new(int32(1024))},
+	} {
+		spec := &configv1.GatewayParametersSpec{Backends: &configv1.BackendPolicy{HTTP2: &set}}
+		w := configv1.EffectiveGatewayParameters(spec, nil).Backends.HTTP2
+		if got := [2]int32{*w.StreamWindowKiB, *w.ConnectionWindowKiB}; got != want {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}

@@ -29,13 +29,19 @@ func TestDrainDuration(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				d, err := drain.New(drain.Config{Envoy: tt.envoy, Timing: timing, Frozen: func() bool { return tt.frozen }})
+				reset := false
+				d, err := drain.New(drain.Config{
+					Envoy: tt.envoy, Timing: timing, Frozen: func() bool { return tt.frozen }, Reset: func(context.Context) { reset = true },
+				})
 				if err != nil {
 					t.Fatal(err)
 				}
 				go d.Run(t.Context())
 				d.Begin()
 				<-d.Done()
+				if reset != (tt.want == timing.Timeout) {
+					t.Errorf("reset is %t, but only a timeout needs one", reset)
+				}
 				if got := time.Since(d.State().Begun).Round(time.Second); got != tt.want {
 					t.Errorf("drained after %s, want %s", got, tt.want)
 				}

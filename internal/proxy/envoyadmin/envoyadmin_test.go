@@ -68,6 +68,18 @@ func TestRequestsExcludesAdminRequests(t *testing.T) {
 	}
 }
 
+func TestTransfersOmitOnlyIdleTCPConnectionsWithHTTP(t *testing.T) {
+	pages := map[string]string{
+		"filter=downstream_cx_active$":       "http.admin.downstream_cx_active: 1\nhttp.web.downstream_cx_active: 50\nlistener.web.downstream_cx_active: 50\nlistener.db.downstream_cx_active: 100\n",
+		"filter=downstream_cx_http3_active$": "http.web.downstream_cx_http3_active: 20\n",
+		"filter=downstream_rq_active$":       "http.admin.downstream_rq_active: 1\nhttp.web.downstream_rq_active: 3\n",
+	}
+	c := start(t, func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write([]byte(pages[r.URL.RawQuery])) })
+	if n, err := c.Transfers(t.Context()); n != 123 || err != nil {
+		t.Errorf("%d, %v; want 123", n, err)
+	}
+}
+
 func TestPrometheusTruncatesAtLineBoundary(t *testing.T) {
 	const text = "# TYPE a gauge\na 1\nb 2\n"
 	c := start(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) })

@@ -3,6 +3,7 @@ package envoyadmin
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"net/http"
@@ -14,6 +15,8 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 func TestListening(t *testing.T) {
@@ -43,6 +46,26 @@ func TestListening(t *testing.T) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("listening on %v (%v), want %v", got, err, want)
 	}
+}
+
+func TestUndeliveredIncludesClosedSockets(t *testing.T) {
+	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))(t)
+	defer l.Close()
+	client := must.Get(net.Dial("tcp", l.Addr().String()))(t)
+	defer client.Close()
+	server := must.Get(l.Accept())(t)
+	undelivered := func() int { return must.Get(Undelivered([]uint16{l.Addr().(*net.TCPAddr).AddrPort().Port()}))(t) }
+	wait.Until(t, "the buffers are full", func() bool {
+		must.NoError(t, server.SetWriteDeadline(time.Now().Add(100*time.Millisecond)))
+		n, err := server.Write(make([]byte, 16<<20))
+		return n > 0 && err != nil
+	})
+	must.NoError(t, server.Close())
+	if n := undelivered(); n != 1 {
+		t.Errorf("%d connections have undelivered data, want 1", n)
+	}
+	must.Get(io.Copy(io.Discard, client))(t)
+	wait.Until(t, "all data is delivered", func() bool { return undelivered() == 0 })
 }
 
 func TestScanPorts(t *testing.T) {

@@ -89,3 +89,11 @@ func TestStreamsInOneDirectionDoNotCountTheHeapOfOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestBackendSocketsWaitForStreamResets(t *testing.T) {
+	source := socket{Cookie: 1, Memory: 6 * mib, Unread: 6 * mib, Received: 7 * mib}
+	chosen, remaining := choose(weigh([]socket{source}, nil, mib), mib, false)
+	if len(chosen) > 0 || remaining != mib {
+		t.Errorf("chose %+v, and left %d bytes to Envoy", chosen, remaining)
+	}
+}

@@ -19,20 +19,21 @@ import (
 )
 
 // newLimitedRig returns a node whose Envoy has a real memory limit, and its pod "noisy". It has both ends of each transfer.
-func newLimitedRig(t *testing.T) (*rig, *netns.Pod, memgroup.Group) {
+func newLimitedRig(t *testing.T, receiveBufferKiB uint32) (*rig, *netns.Pod, memgroup.Group) {
 	const memoryLimit = 256 << 20
 	group := memgroup.New(t, memoryLimit)
 	r, noisy := newNoisyRig(t, func(n *node) {
 		n.config.MemoryLimit = memoryLimit
+		n.config.ReceiveBufferKiB = receiveBufferKiB
 		n.envoy = group.Wrap(t, programs.Envoy(t))
 	})
 	return r, noisy, group
 }
 
-// This test needs cgroup v2, so only make kernel-test runs it.
+// A fixed receive buffer bounds each download. This test needs cgroup v2, so only make kernel-test runs it.
 func TestKernelMemoryOfADownload(t *testing.T) {
 	const downloads, ends, limit = 10, 2, 512 << 10
-	r, noisy, group := newLimitedRig(t)
+	r, noisy, group := newLimitedRig(t, 320)
 	via := flood.Transport(noisy.DialContext, false)
 	if n := flood.Transfer(flood.SlowDownload).Start(t.Context(), via, "http://"+serviceAddress(), downloads, downloads); n != downloads {
 		t.Fatalf("%d of %d downloads started", n, downloads)
@@ -70,7 +71,7 @@ func TestLongSlowTransfersAreShed(t *testing.T) {
 		"TCP downloads":         {transfer: flood.SlowDownload, tcp: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, noisy, group := newLimitedRig(t)
+			r, noisy, group := newLimitedRig(t, 0)
 			address := serviceAddress()
 			if tt.tcp {
 				address = addressOf(r.web, probePort)

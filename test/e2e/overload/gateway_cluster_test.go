@@ -49,6 +49,7 @@ kind: Gateway
 metadata: {name: web}
 spec:
   gatewayClassName: coxswain
+  infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: web}}
   listeners:
   - {name: https, protocol: HTTPS, port: %d, tls: {certificateRefs: [{name: shop}]}}
   - {name: http, protocol: HTTP, port: %d}
@@ -88,6 +89,10 @@ ports: [{port: %d}]
 endpoints: [{addresses: [127.0.0.1]}]
 `
 
+func parameters(spec string) string {
+	return "{apiVersion: config.aether.io/v1, kind: GatewayParameters, metadata: {name: web}, spec: {" + spec + "}}"
+}
+
 func TestMain(m *testing.M) {
 	netns.Main()
 	os.Exit(m.Run())
@@ -116,6 +121,7 @@ func start(t testing.TB, declared int, others ...string) gateway {
 		text = fmt.Appendf(text, "---\n%s\n", manifest)
 	}
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "all.yaml"), text, 0o600))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "parameters.yaml"), []byte(parameters("")), 0o600))
 
 	group := memgroup.New(t, memoryLimit)
 	in, err := instance.Start(t.Context(), instance.Config{

@@ -20,10 +20,11 @@ import (
 // transfers is ten times the number of downloads that fill memoryLimit without limits on socket buffers.
 const transfers = 850
 
-// This test needs cgroup v2, so only make kernel-test runs it.
+// A fixed receive buffer bounds each download. This test needs cgroup v2, so only make kernel-test runs it.
 func TestKernelMemoryOfADownload(t *testing.T) {
 	const downloads, limit = 40, 512 << 10
 	g := start(t, memoryLimit)
+	must.Get(g.Apply(t.Context(), "parameters.yaml", parameters("backends: {receiveBufferKiB: 320}")))(t)
 	via := flood.Transport(new(net.Dialer).DialContext, false)
 	if n := flood.Transfer(flood.SlowDownload).Start(t.Context(), via, urlOf(g.plainPort), downloads, downloads); n != downloads {
 		t.Fatalf("%d of %d downloads started", n, downloads)

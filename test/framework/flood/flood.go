@@ -27,9 +27,10 @@ const (
 
 // Paths that a Server serves.
 const (
-	Endless = "/endless"
-	Empty   = "/empty"
-	Sink    = "/sink"
+	Endless  = "/endless"
+	Unframed = "/unframed" // like Endless, but without chunks
+	Empty    = "/empty"
+	Sink     = "/sink"
 
 	slowSink = "/slow-sink"
 )
@@ -44,6 +45,9 @@ func (s *Server) Sent() int64 { return s.sent.Load() }
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
 	case Endless:
+		s.download(w)
+	case Unframed:
+		w.Header().Set("Transfer-Encoding", "identity")
 		s.download(w)
 	case Sink:
 		_, _ = io.Copy(struct{ io.Writer }{io.Discard}, r.Body)
