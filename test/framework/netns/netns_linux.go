@@ -119,6 +119,17 @@ func New(t testing.TB, dir string) *Pod {
 // NewWith is like New for a pod with the given IP families.
 func NewWith(t testing.TB, dir string, families Families) *Pod {
 	t.Helper()
+	return newPod(t, dir, families, Link{})
+}
+
+// NewBehind is like New for a pod whose traffic crosses a link.
+func NewBehind(t testing.TB, dir string, link Link) *Pod {
+	t.Helper()
+	return newPod(t, dir, IPv4Only, link)
+}
+
+func newPod(t testing.TB, dir string, families Families, link Link) *Pod {
+	t.Helper()
 	requireInside(t)
 	n := created.Add(1) + 1
 	name := fmt.Sprintf("pod%d", n)
@@ -131,23 +142,23 @@ func NewWith(t testing.TB, dir string, families Families) *Pod {
 	}
 	p.Path = filepath.Join(dir, name)
 	t.Cleanup(p.Delete)
-	if err := p.create(name); err != nil {
+	if err := p.create(t, name, link); err != nil {
 		t.Fatalf("create %s: %v", p.Path, err)
 	}
 	return p
 }
 
-func (p *Pod) create(link string) (err error) {
+func (p *Pod) create(t testing.TB, name string, link Link) (err error) {
 	if err := mountNew(p.Path); err != nil {
 		return err
 	}
 	if p.Namespace, err = netns.At(p.Path); err != nil {
 		return err
 	}
-	if err := addVeth(link, "eth0", p.Path); err != nil {
+	if err := link.connect(t, name, p); err != nil {
 		return err
 	}
-	return errors.Join(setUpLink(link, bridge), p.Do(func() error {
+	return errors.Join(setUpLink(name, bridge), p.Do(func() error {
 		err := errors.Join(setUpLink("lo", ""), setUpLink("eth0", ""))
 		if p.IP.Is4() {
 			err = errors.Join(err, addAddress("eth0", p.IP), addDefaultRoute(NodeIP()))
@@ -214,6 +225,20 @@ func (p *Pod) Listen(t testing.TB, address string) net.Listener {
 	}
 	t.Cleanup(func() { _ = l.Close() })
 	return l
+}
+
+// ListenPacket opens a UDP socket in the pod. The caller closes it.
+func (p *Pod) ListenPacket(ctx context.Context, address string) (conn net.PacketConn, err error) {
+	err = p.Do(func() (err error) {
+		conn, err = new(net.ListenConfig).ListenPacket(ctx, "udp4", address)
+		return err
+	})
+	return conn, err
+}
+
+// Command returns a command that runs in the pod. It needs nsenter.
+func (p *Pod) Command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	return exec.CommandContext(ctx, "nsenter", append([]string{"--net=" + p.Path, program}, args...)...)
 }
 
 // AddLocalAddress gives the test process another address, which only its own network namespace can reach.

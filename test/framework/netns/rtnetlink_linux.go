@@ -132,3 +132,10 @@ func addDefaultRoute(gateway netip.Addr) error {
 		e.Bytes(unix.RTA_GATEWAY, gateway.AsSlice())
 	})
 }
+
+func setQueueLength(link string, packets uint32) error {
+	return request("set the queue length of "+link, unix.RTM_SETLINK, 0, linkHeader(0), func(e *netlink.AttributeEncoder) {
+		e.String(unix.IFLA_IFNAME, link)
+		e.Uint32(unix.IFLA_TXQLEN, packets)
+	})
+}
