@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -33,12 +34,12 @@ func TestAccessPolicy(t *testing.T) {
 	r.awaitHealth(t, health.Ready, "")
 	allow := func(name string) func(*meshv1.Workload) {
 		return func(w *meshv1.Workload) {
-			w.Access = &meshv1.Access{Grants: []*meshv1.Grant{{Principal: identityOf(namespace, name).String(), Port: appPort}}}
+			w.Access = &meshv1.Access{Grants: []*meshv1.Grant{{Principal: controlplane.Identity(namespace, name).String(), Port: appPort}}}
 		}
 	}
 	applied := func() bool {
 		record := resource.Name{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: "web"}
-		return c.cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive()
+		return c.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive()
 	}
 	awaitApplied := func() {
 		t.Helper()
@@ -61,7 +62,7 @@ func TestAccessPolicy(t *testing.T) {
 	r.awaitHealth(t, health.NotReady, health.EnvoyDisconnected)
 	c.schedule("web", allow("client"))
 	r.await(t, "the agent to receive the policy", func() error {
-		return expect(r.pods()["web"].Access.Grants[0].Principal, identityOf(namespace, "client").String())
+		return expect(r.pods()["web"].Access.Grants[0].Principal, controlplane.Identity(namespace, "client").String())
 	})
 	must.NoError(t, expect(applied(), false))
 	r.startEnvoy()
@@ -86,7 +87,7 @@ func TestAccessPolicy(t *testing.T) {
 	r.await(t, "an allowed request", r.meshed)
 
 	// A controller of 0.2.0 sends the grants of other policies, and no Deny rule.
-	everyone, client := mesh.Grant{Principal: mesh.Principals(identityOf(namespace, "client").String())[2]}, identityOf(namespace, "client").String()
+	everyone, client := mesh.Grant{Principal: mesh.Principals(controlplane.Identity(namespace, "client").String())[2]}, controlplane.Identity(namespace, "client").String()
 	c.schedule("web", mesh.Policies{Rules: &mesh.Rules{Grants: []mesh.Grant{everyone}, Deny: []mesh.Rule{{Name: "p/rules[0]", Principals: []string{client}}}}}.Encode)
 	r.await(t, "a denial", func() error { return forbidden(r.meshed()) })
 	c.schedule("web", func(w *meshv1.Workload) { allow("client")(w); w.Rules, w.KnowsRules = nil, false })

@@ -30,6 +30,7 @@ import (
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
@@ -124,7 +125,7 @@ func clientIn(pod *netns.Pod, keepAlive bool) *http.Client {
 // callAs returns an error unless a request arrives with the identity of a pod.
 func callAs(name string, client *http.Client, address string) error {
 	caller, err := get(client, address)
-	if err == nil && !strings.Contains(caller, "URI="+identityOf(namespace, name).String()) {
+	if err == nil && !strings.Contains(caller, "URI="+controlplane.Identity(namespace, name).String()) {
 		return fmt.Errorf("the application saw the caller %q, want %s", caller, name)
 	}
 	return err
@@ -152,7 +153,7 @@ func (r *rig) sustain(t *testing.T, probes ...func() error) (stop func()) {
 	var stops []func()
 	for i, probe := range probes {
 		var count atomic.Int64
-		end := start(t, func(ctx context.Context) error {
+		end := controlplane.Start(t, func(ctx context.Context) error {
 			tick := time.NewTicker(probeInterval)
 			defer tick.Stop()
 			for ; ctx.Err() == nil; <-tick.C {

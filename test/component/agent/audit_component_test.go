@@ -27,6 +27,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing/podpolicy"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/netns"
@@ -120,7 +121,7 @@ func (r *auditRig) apply(t *testing.T, egress ...*configv1.EgressPolicy) {
 	const workload = resource.OwnTypePrefix + "mesh.v1.Workload"
 	records := []resource.Name{{TypeURL: workload, Name: "client"}, {TypeURL: workload, Name: "web"}}
 	r.await(t, "the agent to apply the policies", func() error {
-		return expect(r.cluster.cache.Verdict(must.OrPanic(scope.Node(nodeName)), records, 0).IsLive(), true)
+		return expect(r.cluster.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), records, 0).IsLive(), true)
 	})
 }
 
@@ -161,7 +162,7 @@ func (r *auditRig) withoutPolicy(t *testing.T) {
 		r.baseline[key] = must.Get(talk(conn, ""))(t)
 		r.streams[key] = func() (string, error) { return r.s.converse(r.client, to, "", talk) }
 	}
-	client := identityOf(namespace, "client").String()
+	client := controlplane.Identity(namespace, "client").String()
 	serveSeen(r.t, r.stranger.Listen(r.t, fmt.Sprint(":", oldStreamPort)))
 	open(auditKey(client, appPort, "POST /shop.Cart/Stream"), serviceAddress(), "POST /shop.Cart/Stream HTTP/1.1\r\nContent-Type: application/grpc\r\nContent-Length: 0")
 	open(auditKey(client, appPort, "GET /chatStream"), addressOf(r.web, appPort), "GET /chatStream HTTP/1.1\r\nConnection: upgrade\r\nUpgrade: websocket")
@@ -181,7 +182,7 @@ func (r *auditRig) underAudit(t *testing.T) {
 	_, err := r.client.DialContext(t.Context(), "tcp", addressOf(r.stranger, closedPort))
 	must.NoError(t, expect(errors.Is(err, syscall.ECONNREFUSED), true))
 	exchange(t, r.client, serviceAddress(), "GET", "/last", "")
-	last := []string{auditKey(r.stranger.IP.String(), closedPort), auditKey(identityOf(namespace, "client").String(), appPort, "GET /last")}
+	last := []string{auditKey(r.stranger.IP.String(), closedPort), auditKey(controlplane.Identity(namespace, "client").String(), appPort, "GET /last")}
 
 	var report policyaudit.Report
 	r.await(t, "the last calls and the open streams", func() error {

@@ -22,6 +22,7 @@ import (
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing/podpolicy"
 	"aether.io/aether/test/framework/collector"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/wait"
@@ -85,11 +86,11 @@ func (r coverageRig) edits(t *testing.T) {
 }
 
 func (r coverageRig) removedNode(t *testing.T) {
-	peer := &meshv1.Peer{Ip: "192.0.2.1", Uid: "job", Namespace: namespace, Name: "job", Identity: identityOf(namespace, "job").String(), Node: "spot"}
+	peer := &meshv1.Peer{Ip: "192.0.2.1", Uid: "job", Namespace: namespace, Name: "job", Identity: controlplane.Identity(namespace, "job").String(), Node: "spot"}
 	records := []*resource.Resource{must.OrPanic(resource.New("spot", &meshv1.Topology{Zone: "a"})), must.OrPanic(resource.New(peer.GetIp(), peer))}
 	r.cluster.edit(func() { r.cluster.elsewhere = records })
 	r.await(t, "the agent to learn of the node", func() error {
-		return expect(r.cluster.cache.Verdict(scope.Registry(), resource.NamesOf(records...), 0).IsLive(), true)
+		return expect(r.cluster.Cache.Verdict(scope.Registry(), resource.NamesOf(records...), 0).IsLive(), true)
 	})
 	r.cluster.edit(func() { r.cluster.elsewhere = nil })
 	wait.Contains(t, "node spot may have run audited pods of namespace shop", func() string { return fmt.Sprint(r.report().Gaps) })

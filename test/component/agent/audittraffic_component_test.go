@@ -23,6 +23,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/nameserver"
@@ -167,7 +168,7 @@ func (s *scenario) addInbound(web *netns.Pod, callers map[string]*netns.Pod, str
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(callers)) {
-		addTCP(identityOf(namespace, name).String(), callers[name])
+		addTCP(controlplane.Identity(namespace, name).String(), callers[name])
 		from := []configv1.AccessSource{{Namespace: namespace, ServiceAccount: &name}}
 		spec.Rules = append(spec.Rules, configv1.AccessPolicyRule{Action: configv1.AccessAllow, From: from, Ports: []int32{int32(tcpPorts[s.IntN(3)])}})
 		s.addRequests(web, callers[name], from)
@@ -182,7 +183,7 @@ func (s *scenario) addInbound(web *netns.Pod, callers map[string]*netns.Pod, str
 }
 
 func (s *scenario) addRequests(web, caller *netns.Pod, from []configv1.AccessSource) {
-	identity, methods := identityOf(namespace, *from[0].ServiceAccount).String(), []string{"GET", "PUT", "DELETE"}
+	identity, methods := controlplane.Identity(namespace, *from[0].ServiceAccount).String(), []string{"GET", "PUT", "DELETE"}
 	paths := []configv1.AccessPath{"/cart", "/orders/{id}", "/orders/{id}/items", "/admin/users", "/admin/keys", "/shop.Cart/Add"}
 	addRule := func(action configv1.AccessAction, match configv1.HTTPAccess) {
 		s.access.Spec.Rules = append(s.access.Spec.Rules, configv1.AccessPolicyRule{Action: action, From: from, Ports: []int32{appPort}, HTTP: []configv1.HTTPAccess{match}})

@@ -5,37 +5,27 @@ package agent_test
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"maps"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
-	"github.com/spiffe/go-spiffe/v2/spiffeid"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	meshv1 "aether.io/aether/api/mesh/v1"
-	"aether.io/aether/internal/discovery/bootstrap"
-	"aether.io/aether/internal/discovery/cache"
-	"aether.io/aether/internal/discovery/server"
-	"aether.io/aether/internal/identity/attest"
-	"aether.io/aether/internal/identity/ca"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
-	"aether.io/aether/internal/model/snapshot"
-	"aether.io/aether/internal/process/atomicfile"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
@@ -46,7 +36,7 @@ const (
 	controllerAddress = "127.0.0.1:7002"
 	registrarAddress  = "127.0.0.1:7003"
 
-	release   = "aether-system"
+	release   = controlplane.Namespace
 	namespace = "shop"
 	nodeName  = "node-1"
 	agentPod  = "aether-agent-1"
@@ -56,23 +46,16 @@ const (
 	probePort   = 8081
 )
 
-func identityOf(namespace, account string) spiffeid.ID {
-	return spiffeid.RequireFromString("spiffe://cluster.local/ns/" + namespace + "/sa/" + account)
-}
-
 // cluster runs the real CA and discovery servers. It stands in for the API server, and for the code that
 // derives records from its objects. The one namespace is strict, and its Service "web" selects the pod "web".
 type cluster struct {
+	*controlplane.Plane
 	podStats   atomic.Bool // enables per-pod metrics with the next change
 	accessLogs atomic.Bool // likewise
 
-	t             *testing.T
-	ca            *authority
-	cache         *cache.Cache
-	streams       *server.Server    // the controller's
-	stopStreams   map[string]func() // stops one of the servers that serve has started, by address
-	token, bundle string            // paths
-	tokens        string
+	t           *testing.T
+	stopStreams map[string]func() // stops one of the servers that serve has started, by address
+	token       string            // path
 
 	mu        sync.Mutex // guards the fields below
 	managed   bool
@@ -81,80 +64,29 @@ type cluster struct {
 	lagging   map[string]*meshv1.Workload // outdated records that the agent gets instead, as on a slow node; nil for no record
 	extra     []*resource.Resource        // further resources of the Mesh scope
 	elsewhere []*resource.Resource        // further resources of the Registry scope
-	published map[scope.Scope][]*resource.Resource
 	warnings  []*discoveryv1.WarnWorkloadRequest
 
 	noSuccessor string // the answer to a terminating agent
 }
 
 func newCluster(t *testing.T) *cluster {
-	dir := t.TempDir()
-	c := &cluster{
-		t: t, cache: cache.New(cache.Config{}), managed: true, stopStreams: map[string]func(){},
-		token: filepath.Join(dir, "token"), bundle: filepath.Join(dir, "ca.crt"), tokens: filepath.Join(dir, "tokens.json"),
-		pods: map[string]*meshv1.Workload{}, published: map[scope.Scope][]*resource.Resource{},
-	}
-	first := newCA(t)
-	c.ca = &authority{}
-	c.ca.set(first, first, first)
-	c.mount(first)
-	token := attest.NewToken()
-	must.NoError(t, os.WriteFile(c.token, []byte(token.Reveal()), 0o600))
-	must.NoError(t, attest.WriteTokenFile(c.tokens, []attest.Entry{{Token: token, Identity: svid.Workload{
-		Namespace: release, ServiceAccount: svid.AgentAccount, Pod: svid.Pod{Name: agentPod, UID: "agent-uid", Node: nodeName},
-	}}}))
-	start(t, c.cache.Run)
-	c.pushRoots()
+	c := &cluster{Plane: controlplane.New(t, newCA(t)), t: t, managed: true, pods: map[string]*meshv1.Workload{}}
+	c.token = c.Token(svid.AgentAccount, svid.Pod{Name: agentPod, UID: "agent-uid", Node: nodeName})
 	c.edit(func() {})
-	c.cache.SetSynced()
 	return c
 }
 
-// pushRoots sends the trusted roots to all scopes.
-func (c *cluster) pushRoots() {
-	c.cache.Share(must.OrPanic(resource.New("trust", &discoveryv1.TrustBundle{RootsDer: c.ca.Roots().DER()})))
-}
-
-// mount writes the trust bundle file, as the kubelet does.
-func (c *cluster) mount(cas ...*ca.Authority) {
-	must.NoError(c.t, atomicfile.Write(c.bundle, rootsOf(cas...).PEM(), 0o600))
-}
-
-type allowAll struct{}
-
-func (allowAll) Authorize(fleet.Peer, scope.Scope) error { return nil }
-
 // serve starts the listeners of the controller and the registrar.
 func (c *cluster) serve() (stop func()) {
-	controller := identityOf(release, svid.ControllerAccount)
-	domain := controller.TrustDomain()
 	listen := func(address string) net.Listener {
 		return must.OrPanic(new(net.ListenConfig).Listen(c.t.Context(), "tcp", address))
 	}
-	streams := func(address string, id spiffeid.ID, config server.Config) func() {
-		config.TrustDomain = domain
-		config.Subscribe = func(ctx context.Context, s scope.Scope, p fleet.Peer, have snapshot.ClientState, superseded func()) (server.Subscription, error) {
-			return c.cache.Subscribe(ctx, s, p, have, superseded)
-		}
-		s, l := must.OrPanic(server.New(config)), listen(address)
-		if id == controller {
-			c.streams = s
-		}
-		c.stopStreams[address] = start(c.t, func(ctx context.Context) error {
-			return s.Serve(ctx, l, c.ca.listenerTLS(id, tls.RequireAndVerifyClientCert))
-		})
-		return c.stopStreams[address]
+	stops := map[string]func(){
+		bootstrapAddress:  c.ServeBootstrap(listen(bootstrapAddress)),
+		controllerAddress: c.ServeController(listen(controllerAddress), c),
+		registrarAddress:  c.ServeRegistrar(listen(registrarAddress)),
 	}
-	issuer, l := must.OrPanic(bootstrap.New(bootstrap.Config{
-		Attester: attest.NewTokenFile(c.tokens), Allow: bootstrap.AllowList{ReleaseNamespace: release, Mesh: true}, CA: c.ca, TrustDomain: domain,
-	})), listen(bootstrapAddress)
-	stops := []func(){
-		start(c.t, func(ctx context.Context) error {
-			return issuer.Serve(ctx, l, c.ca.listenerTLS(controller, tls.NoClientCert))
-		}),
-		streams(controllerAddress, controller, server.Config{Workloads: c, Authorizer: server.Rule{TrustDomain: domain, ReleaseNamespace: release, Mesh: true}}),
-		streams(registrarAddress, identityOf(release, svid.RegistrarAccount), server.Config{Authorizer: allowAll{}}),
-	}
+	c.stopStreams = stops
 	return func() {
 		var all sync.WaitGroup
 		for _, stop := range stops {
@@ -172,7 +104,7 @@ func (c *cluster) Issue(ctx context.Context, _ fleet.Peer, req *discoveryv1.Issu
 	if w == nil || !c.managed || w.GetExclusion() != "" {
 		return nil, status.Error(codes.FailedPrecondition, "the pod does not belong in the mesh")
 	}
-	issued, err := c.ca.Sign(ctx, svid.Request{ID: identityOf(namespace, w.GetName()), PublicKey: must.OrPanic(svid.ParseCSR(req.GetCsrDer()))})
+	issued, err := c.CA.Sign(ctx, svid.Request{ID: controlplane.Identity(namespace, w.GetName()), PublicKey: must.OrPanic(svid.ParseCSR(req.GetCsrDer()))})
 	return &discoveryv1.IssueWorkloadResponse{SvidChainDer: issued.Chain}, err
 }
 
@@ -217,7 +149,7 @@ func (c *cluster) warned(name, reason, text string) error {
 func (c *cluster) schedule(name string, change func(*meshv1.Workload)) {
 	c.edit(func() {
 		c.pods[name] = cmp.Or(c.pods[name], &meshv1.Workload{
-			Uid: name, Namespace: namespace, Name: name, Identity: identityOf(namespace, name).String(), Strict: true, ProbePorts: []uint32{probePort},
+			Uid: name, Namespace: namespace, Name: name, Identity: controlplane.Identity(namespace, name).String(), Strict: true, ProbePorts: []uint32{probePort},
 		})
 		change(c.pods[name])
 	})
@@ -235,16 +167,7 @@ func (c *cluster) edit(change func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change()
-	deltas := map[scope.Scope]resource.Delta{}
-	for s, all := range c.records() {
-		slices.SortFunc(all, func(a, b *resource.Resource) int { return a.Compare(b.Name) })
-		names := resource.NamesOf(all...)
-		deltas[s] = resource.Delta{
-			Changed: all, Removed: slices.DeleteFunc(resource.NamesOf(c.published[s]...), func(n resource.Name) bool { return slices.Contains(names, n) }),
-		}
-		c.published[s] = all
-	}
-	c.cache.Publish(deltas, resource.Watermark{})
+	c.Replace(c.records())
 }
 
 func (c *cluster) records() map[scope.Scope][]*resource.Resource {
@@ -304,7 +227,7 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 
 // subscriber returns the controller's view of the agent's Mesh stream.
 func (c *cluster) subscriber() fleet.Proxy {
-	for _, p := range c.cache.Proxies() {
+	for _, p := range c.Cache.Proxies() {
 		if p.Scope == scope.Mesh() {
 			return p
 		}

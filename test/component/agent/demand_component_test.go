@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/internal/mesh/agent"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/largemesh"
 	"aether.io/aether/test/framework/must"
@@ -43,11 +44,11 @@ func TestServicesBeyondTheBudgetLoadAtTheirFirstCall(t *testing.T) {
 				records = append(records, largemesh.Record(fmt.Sprint("zone/late-", i), &meshv1.Service{
 					Namespace: "zone", Name: fmt.Sprint("late-", i), ClusterIps: []string{ip}, HasSelector: true,
 					Ports: []*meshv1.Port{{Port: 80, Http: i != 1, Endpoints: []*meshv1.Endpoint{{
-						Ip: r.web.IP.String(), Port: appPort, Identity: identityOf(namespace, "web").String(), Ready: true, Serving: true,
+						Ip: r.web.IP.String(), Port: appPort, Identity: controlplane.Identity(namespace, "web").String(), Ready: true, Serving: true,
 					}}}},
 				}))
 			}
-			c.cache.Publish(map[scope.Scope]resource.Delta{scope.Registry(): {Changed: records}}, resource.Watermark{})
+			c.Cache.Publish(map[scope.Scope]resource.Delta{scope.Registry(): {Changed: records}}, resource.Watermark{})
 			r.startAgent()
 			r.startEnvoy()
 			r.awaitHealth(t, health.Ready, "")

@@ -79,7 +79,7 @@ func TestEgressPolicy(t *testing.T) {
 	enforce, audit, lift := mesh.Policies{Egress: policy}.Encode, mesh.Policies{EgressAudit: policy}.Encode, mesh.Policies{}.Encode
 	applied := func(name string) bool {
 		record := resource.Name{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: name}
-		return c.cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive()
+		return c.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive()
 	}
 	apply := func(name string, change func(*meshv1.Workload)) {
 		t.Helper()

@@ -51,7 +51,7 @@ func (r addressRig) apply(p mesh.Policies) {
 	r.cluster.schedule("client", p.Encode)
 	record := resource.Name{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: "client"}
 	r.await(r.t, "the agent to apply the policy", func() error {
-		return expect(r.cluster.cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive(), true)
+		return expect(r.cluster.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive(), true)
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -14,7 +13,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -31,6 +29,8 @@ import (
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/telemetry"
 	"aether.io/aether/internal/proxy/core"
+	"aether.io/aether/test/framework/controlplane"
+	"aether.io/aether/test/framework/meshnode"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 	"aether.io/aether/test/framework/programs"
@@ -45,21 +45,6 @@ const (
 func TestMain(m *testing.M) {
 	netns.Main()
 	os.Exit(m.Run())
-}
-
-// start runs a component until stop is called or the test ends.
-func start(t *testing.T, run func(context.Context) error) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- run(ctx) }()
-	stop = sync.OnceFunc(func() {
-		cancel()
-		if err := <-done; err != nil && !errors.Is(err, context.Canceled) {
-			t.Error(err)
-		}
-	})
-	t.Cleanup(stop)
-	return stop
 }
 
 // node is an agent with its Envoy and the host's directories.
@@ -77,24 +62,16 @@ func newNode(t *testing.T, c *cluster) *node {
 	root := must.OrPanic(os.MkdirTemp("", "ae")) //nolint:usetesting // Unix socket paths are limited to 107 bytes
 	t.Cleanup(func() { _ = os.RemoveAll(root) })
 	in := func(name string) string { return filepath.Join(root, name) }
-	for _, dir := range []string{"bin", "conf", "netns", "etc"} {
-		must.NoError(t, os.Mkdir(in(dir), 0o700))
-	}
-	must.NoError(t, errors.Join(
-		os.WriteFile(in("aether-cni"), []byte("plugin"), 0o600), os.WriteFile(in("bin/ptp"), nil, 0o600),
-		os.WriteFile(in("conf/10-pods.conflist"), []byte(`{"name": "pods", "cniVersion": "1.0.0", "plugins": [{"type": "ptp"}]}`), 0o600),
-	))
-	controller := identityOf(release, svid.ControllerAccount)
+	must.NoError(t, os.Mkdir(in("etc"), 0o700))
+	controller := controlplane.Identity(release, svid.ControllerAccount)
 	n := &node{t: t, memory: in("memory"), inspect: inspect.NewClient(in("inspect.sock")), config: agent.Config{
 		Config: core.Config{
-			DiscoveryEndpoint: "https://" + controllerAddress, BootstrapEndpoint: "https://" + bootstrapAddress, TokenPath: c.token, BundlePath: c.bundle,
+			DiscoveryEndpoint: "https://" + controllerAddress, BootstrapEndpoint: "https://" + bootstrapAddress, TokenPath: c.token, BundlePath: c.Bundle,
 			TrustDomain: controller.TrustDomain(), ServerID: controller, PodName: agentPod, NodeID: nodeName, ClusterName: "test",
 			XDSSocket: in("memory/xds.sock"), AdminSocket: in("memory/admin.sock"), EnvoyBootstrapPath: in("memory/envoy.json"), LastGoodDir: in("memory/last-good"),
 			InspectSocket: in("inspect.sock"), HealthAddress: healthAddress,
 		},
-		Host: agent.Host{
-			RegistryDir: in("registry"), CNISocket: in("run/cni.sock"), CNIBinDir: in("bin"), CNIConfDir: in("conf"), CNIPlugin: in("aether-cni"), NetnsDir: in("netns"),
-		},
+		Host:     meshnode.NewHost(t, root),
 		NodeName: nodeName, RegistrarEndpoint: "https://" + registrarAddress, MeshConfigPath: in("etc/mesh-config.yaml"), AccessLog: in("access.log"),
 		Timing: lifecycle.Timing{Settle: time.Second, Missing: 200 * time.Millisecond}, ReceiveBufferKiB: agent.DefaultReceiveBufferKiB,
 	}}
@@ -104,7 +81,7 @@ func newNode(t *testing.T, c *cluster) *node {
 
 func (n *node) startAgent() {
 	c := n.config
-	n.stopAgent = start(n.t, func(ctx context.Context) error {
+	n.stopAgent = controlplane.Start(n.t, func(ctx context.Context) error {
 		return telemetry.Program{Component: "agent", Flags: c.OTLP}.Run(ctx, n.t.Output(), func(ctx context.Context, log *slog.Logger, metrics *prometheus.Registry, exports *telemetry.Telemetry) error {
 			c.Log, c.Metrics, c.Telemetry = log, metrics, exports
 			return agent.Run(ctx, c)
@@ -118,7 +95,7 @@ func (n *node) startAgent() {
 
 func (n *node) startEnvoy() {
 	envoyProgram := cmp.Or(n.envoy, programs.Envoy(n.t))
-	n.stopEnvoy = start(n.t, func(ctx context.Context) error {
+	n.stopEnvoy = controlplane.Start(n.t, func(ctx context.Context) error {
 		cmd := exec.CommandContext(ctx, envoyProgram, "--config-path", n.config.EnvoyBootstrapPath, "--log-level", "error",
 			"--concurrency", "1", "--disable-hot-restart", "--drain-time-s", "60", "--drain-strategy", "immediate", "--file-flush-interval-msec", "50")
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = n.t.Output(), n.t.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -175,12 +152,7 @@ func (n *node) pods() map[string]reconcile.Pod {
 
 // plugin returns the real CNI plugin and its arguments for a pod's sandbox.
 func (n *node) plugin(t *testing.T, name string, pod *netns.Pod, limit time.Duration) (skel.CNIFuncs, *skel.CmdArgs) {
-	return cni.Plugin{Stdout: io.Discard, Stderr: t.Output(), AddTimeout: limit}.Funcs(t.Context()), &skel.CmdArgs{
-		ContainerID: "sandbox-" + filepath.Base(pod.Path), Netns: pod.Path, IfName: "eth0",
-		Args: fmt.Sprintf("K8S_POD_NAMESPACE=%s;K8S_POD_NAME=%s;K8S_POD_UID=%[2]s", namespace, name),
-		StdinData: fmt.Appendf(nil, `{"cniVersion": "1.0.0", "name": "pods", "type": "aether-cni", "release": %q, "socket": %q, "registryDir": %q,
-			"prevResult": {"cniVersion": "1.0.0", "ips": [{"address": "%s/16"}]}}`, release, n.config.CNISocket, n.config.RegistryDir, pod.IP),
-	}
+	return cni.Plugin{Stdout: io.Discard, Stderr: t.Output(), AddTimeout: limit}.Funcs(t.Context()), meshnode.PluginArgs(n.config.Host, namespace, name, pod)
 }
 
 func (n *node) add(t *testing.T, name string, pod *netns.Pod, limit time.Duration) error {

@@ -20,6 +20,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/process/inspect"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
@@ -35,14 +36,14 @@ func isAnswered(conn net.Conn) bool {
 func TestPlaintextPorts(t *testing.T) {
 	r, scraper := newWatchRig(t)
 	other, stream := r.newPod(), addressOf(r.web, streamPort)
-	rules := &mesh.Rules{Grants: []mesh.Grant{{Principal: identityOf(namespace, "client").String()}}}
+	rules := &mesh.Rules{Grants: []mesh.Grant{{Principal: controlplane.Identity(namespace, "client").String()}}}
 	open := func(grants ...mesh.PlaintextGrant) {
 		t.Helper()
 		r.cluster.schedule("web", mesh.Policies{Rules: rules, Plaintext: grants, Audit: rules, PlaintextAudit: mesh.Plaintext{{Port: appPort}}}.Encode)
 		r.await(t, "the agent to apply the ports", func() error {
 			received := slices.Equal(r.pods()["web"].Plaintext, grants)
 			record := resource.Name{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: "web"}
-			return expect(received && r.cluster.cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive(), true)
+			return expect(received && r.cluster.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), []resource.Name{record}, 0).IsLive(), true)
 		})
 	}
 	open(mesh.PlaintextGrant{Port: streamPort})

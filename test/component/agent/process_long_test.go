@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"aether.io/aether/test/framework/meshnode"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
 )
@@ -79,11 +80,9 @@ func startProcess(t *testing.T, program string, args ...string) *process {
 func (n *node) startProcesses(t *testing.T, program string) (agent, envoy *process) {
 	envoyProgram := programs.Envoy(t)
 	c := n.config
-	var args []string
+	args := meshnode.Flags(c.Host)
 	for name, value := range map[string]string{
 		"pod-name": c.PodName, "node-name": c.NodeName, "registrar-address": registrarAddress, "mesh-config": c.MeshConfigPath,
-		"cni-plugin": c.CNIPlugin, "mounted-registry-dir": c.RegistryDir, "cni-socket": c.CNISocket,
-		"cni-bin-dir": c.CNIBinDir, "cni-conf-dir": c.CNIConfDir, "netns-dir": c.NetnsDir,
 		"discovery-endpoint": c.DiscoveryEndpoint, "discovery-bootstrap-endpoint": c.BootstrapEndpoint, "discovery-server-id": c.ServerID.String(),
 		"discovery-sa-token-path": c.TokenPath, "discovery-ca-bundle-path": c.BundlePath,
 		"xds-socket": c.XDSSocket, "envoy-admin-socket": c.AdminSocket, "envoy-bootstrap": c.EnvoyBootstrapPath, "last-good-dir": c.LastGoodDir,

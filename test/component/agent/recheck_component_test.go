@@ -12,6 +12,7 @@ import (
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/netns"
 )
@@ -77,7 +78,7 @@ func TestOpenRequestsEndWhenTheyLoseAccess(t *testing.T) {
 	r.startEnvoy()
 	r.awaitHealth(t, health.Ready, "")
 
-	guestID := identityOf(namespace, "guest").String()
+	guestID := controlplane.Identity(namespace, "guest").String()
 	allow := func(notFrom []string, notPaths ...mesh.PathPattern) func(*meshv1.Workload) {
 		return mesh.Policies{Rules: &mesh.Rules{Allow: []mesh.Rule{{
 			Name: "p/rules[0]", Principals: mesh.Principals(guestID)[1:], NotPrincipals: notFrom, Ports: []uint32{appPort},

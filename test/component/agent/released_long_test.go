@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/test/cluster/build"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -35,14 +36,14 @@ func TestLongAReleasedAgentFailsClosedOnExtensions(t *testing.T) {
 		})
 		record := []resource.Name{{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: pod}}
 		r.await(t, "the agent to apply the record", func() error {
-			v := c.cache.Verdict(must.OrPanic(scope.Node(nodeName)), record, 0)
+			v := c.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), record, 0)
 			return errors.Join(expect(v.IsLive(), true), expect(v.WithoutExtensions, oldAgents))
 		})
 	}
-	principals := mesh.Principals(identityOf(namespace, "client").String())
+	principals := mesh.Principals(controlplane.Identity(namespace, "client").String())
 	everyone := []mesh.Grant{{Principal: principals[2]}}
 	except := func(name string) []mesh.Rule {
-		return []mesh.Rule{{Name: "p/rules[0]", Principals: principals[2:], NotPrincipals: []string{identityOf(namespace, name).String()}}}
+		return []mesh.Rule{{Name: "p/rules[0]", Principals: principals[2:], NotPrincipals: []string{controlplane.Identity(namespace, name).String()}}}
 	}
 	requests := func(m mesh.RequestMatch) []mesh.Rule {
 		return []mesh.Rule{{Name: "p/rules[0]", Principals: principals[2:], Ports: []uint32{appPort}, Requests: []mesh.RequestMatch{m}}}

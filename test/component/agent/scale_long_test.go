@@ -17,6 +17,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/largemesh"
 	"aether.io/aether/test/framework/netns"
@@ -82,10 +83,10 @@ func localName(i int) string { return fmt.Sprint("local-", i) }
 
 func newLargeNode(t *testing.T, program string, pods int, remote largemesh.Mesh) *largeNode {
 	c := newCluster(t)
-	lasting := newCAWithTTL(t, 24*time.Hour) // no renewal disturbs the measurements
-	c.ca.set(lasting, lasting, lasting)
-	c.mount(lasting)
-	c.pushRoots()
+	lasting := controlplane.NewCA(t, 24*time.Hour) // no renewal disturbs the measurements
+	c.CA.Set(lasting, lasting, lasting)
+	c.Mount(lasting)
+	c.PushRoots()
 	c.serve()
 	n := &largeNode{node: newNode(t, c), cluster: c, remote: remote}
 	n.publish(remote.Records()...)
@@ -126,7 +127,7 @@ func (n *largeNode) awaitEnrollment(t *testing.T) {
 }
 
 func (n *largeNode) publish(records ...*resource.Resource) {
-	n.cluster.cache.Publish(map[scope.Scope]resource.Delta{scope.Registry(): {Changed: records}}, resource.Watermark{})
+	n.cluster.Cache.Publish(map[scope.Scope]resource.Delta{scope.Registry(): {Changed: records}}, resource.Watermark{})
 }
 
 // switchEndpoint moves the readiness of a Service with ten endpoints between its two local pods.
@@ -138,7 +139,7 @@ func (n *largeNode) switchEndpoint() {
 		e.Ready, e.Serving = i == n.ready, i == n.ready
 		if i < 2 {
 			e.Ip, e.PodNamespace, e.PodName, e.Node = n.local[i].IP.String(), namespace, localName(i), nodeName
-			e.Identity = identityOf(namespace, localName(i)).String()
+			e.Identity = controlplane.Identity(namespace, localName(i)).String()
 		}
 	}
 	n.publish(largemesh.Record(namespace+"/probe", s))
@@ -245,7 +246,7 @@ func (n *largeNode) pass(t *testing.T, count int, step func()) usage {
 		step()
 		<-tick.C
 		n.await(t, "the agent's acknowledgement", func() error {
-			return expect(slices.ContainsFunc(n.cluster.cache.Proxies(), func(p fleet.Proxy) bool { return p.Scope == scope.Registry() && p.Current }), true)
+			return expect(slices.ContainsFunc(n.cluster.Cache.Proxies(), func(p fleet.Proxy) bool { return p.Scope == scope.Registry() && p.Current }), true)
 		})
 		agent, envoy = append(agent, n.agent.cpu(t)-before.agent), append(envoy, n.envoy.cpu(t)-before.envoy)
 	}

@@ -131,7 +131,7 @@ func (r spireRig) bundleRotation(t *testing.T) {
 
 	// A rotation of the built-in CA waits until its roots are reported, and no other issuer is.
 	s := r.cluster.subscriber().Status
-	must.NoError(t, expect(fmt.Sprint(s.PushedRoots, len(s.WorkloadIssuers)), fmt.Sprint(r.cluster.ca.Roots().Fingerprints(), 0)))
+	must.NoError(t, expect(fmt.Sprint(s.PushedRoots, len(s.WorkloadIssuers)), fmt.Sprint(r.cluster.CA.Roots().Fingerprints(), 0)))
 }
 
 func (r spireRig) outage(t *testing.T) {

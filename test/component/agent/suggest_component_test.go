@@ -23,6 +23,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/podpolicy"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/nameserver"
@@ -35,13 +36,13 @@ func (r *rig) enforceRecord(t *testing.T, name string, p mesh.Policies) {
 	r.cluster.schedule(name, p.Encode)
 	record := []resource.Name{{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: name}}
 	r.await(t, "the policies of "+name, func() error {
-		return expect(r.cluster.cache.Verdict(must.OrPanic(scope.Node(nodeName)), record, 0).IsLive(), true)
+		return expect(r.cluster.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), record, 0).IsLive(), true)
 	})
 }
 
 // suggestedPolicies does the work of the command and of the controller. It returns the enforced policies by pod.
 func (r *rig) suggestedPolicies(t *testing.T, bare *netns.Pod) map[string]mesh.Policies {
-	domain := identityOf(namespace, "web").TrustDomain().Name()
+	domain := controlplane.Identity(namespace, "web").TrustDomain().Name()
 	cluster := suggest.NewCluster(remote.Settings{TrustDomain: domain})
 	cluster.AddPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "legacy", Name: "bare"}, Status: corev1.PodStatus{PodIP: bare.IP.String()}})
 	s, names := suggest.New(namespace, cluster), []string{"client", "web"}
@@ -122,7 +123,7 @@ func (r *rig) checkServiceEndpoints(t *testing.T) {
 			Namespace: "shop", Name: "db", Hostname: "db.shop.aether.internal", ClusterIps: []string{service.IP.String()},
 			Ports: []*meshv1.Port{{Port: databasePort, Endpoints: []*meshv1.Endpoint{{Ip: ip, Port: 25060, Ready: true, Serving: true}}}},
 		}))
-		r.cluster.cache.Publish(map[scope.Scope]resource.Delta{scope.Registry(): {Changed: []*resource.Resource{record}}}, resource.Watermark{})
+		r.cluster.Cache.Publish(map[scope.Scope]resource.Delta{scope.Registry(): {Changed: []*resource.Resource{record}}}, resource.Watermark{})
 	}
 	reachable := func() error { return r.query(r.web, service) }
 	setEndpoint("192.0.2.1")

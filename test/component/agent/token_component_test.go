@@ -26,6 +26,7 @@ import (
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing/podpolicy"
 	"aether.io/aether/test/framework/authserver"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/nameserver"
@@ -108,7 +109,7 @@ func (r *tokenRig) startServers(t *testing.T) {
 	serve(r.login, ":9001", authserver.Authorizer().ServeHTTP)
 	serve(r.login, ":9002", func(_ http.ResponseWriter, req *http.Request) { <-req.Context().Done() })
 	serve(r.login, ":9003", func(w http.ResponseWriter, req *http.Request) {
-		if req.Header.Get("X-Aether-Caller") == identityOf(namespace, "client").String() {
+		if req.Header.Get("X-Aether-Caller") == controlplane.Identity(namespace, "client").String() {
 			w.Header().Set("Authorization", r.admin)
 		}
 	})
@@ -132,7 +133,7 @@ func (r *tokenRig) applySpecs(t *testing.T, pod string, specs ...string) {
 	})
 	record := []resource.Name{{TypeURL: resource.OwnTypePrefix + "mesh.v1.Workload", Name: pod}}
 	r.await(t, "the agent to apply the policy", func() error {
-		return expect(r.cluster.cache.Verdict(must.OrPanic(scope.Node(nodeName)), record, 0).IsLive(), true)
+		return expect(r.cluster.Cache.Verdict(must.OrPanic(scope.Node(nodeName)), record, 0).IsLive(), true)
 	})
 }
 

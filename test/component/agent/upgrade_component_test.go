@@ -19,7 +19,6 @@ import (
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/discovery/health"
-	"aether.io/aether/internal/identity/attest"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/mesh/agent"
 	"aether.io/aether/internal/mesh/agent/handover"
@@ -84,25 +83,20 @@ func TestUpgrade(t *testing.T) {
 
 // createAgents derives the agent pods from the first. They share only the host's directories.
 func (u *upgrade) createAgents(first *node) {
-	var tokens []attest.Entry
 	for i := range u.agents {
 		name := "aether-agent-" + strconv.Itoa(i)
 		in := func(file string) string { return filepath.Join(first.memory, name, file) }
 		n := &node{t: first.t, config: first.config, inspect: inspect.NewClient(in("inspect.sock"))}
 		first.t.Cleanup(n.inspect.Close)
 		c := &n.config
-		c.PodName, c.TokenPath, c.HealthAddress = name, in("token"), fmt.Sprint("127.0.0.1:", 7010+i)
+		c.PodName, c.HealthAddress = name, fmt.Sprint("127.0.0.1:", 7010+i)
 		c.XDSSocket, c.AdminSocket, c.InspectSocket, c.DrainSocket = in("xds.sock"), in("admin.sock"), in("inspect.sock"), in("drain.sock")
 		c.EnvoyBootstrapPath, c.LastGoodDir = in("envoy.json"), in("last-good")
 		c.Termination = handover.Timing{Drain: time.Hour, Successor: time.Hour}
-		token := attest.NewToken()
-		must.NoError(n.t, errors.Join(os.MkdirAll(in(""), 0o700), os.WriteFile(c.TokenPath, []byte(token.Reveal()), 0o600)))
-		tokens = append(tokens, attest.Entry{Token: token, Identity: svid.Workload{
-			Namespace: release, ServiceAccount: svid.AgentAccount, Pod: svid.Pod{Name: name, UID: name, Node: nodeName},
-		}})
+		c.TokenPath = u.cluster.Token(svid.AgentAccount, svid.Pod{Name: name, UID: name, Node: nodeName})
+		must.NoError(n.t, os.MkdirAll(in(""), 0o700))
 		u.agents[i] = n
 	}
-	must.NoError(first.t, attest.WriteTokenFile(u.cluster.tokens, tokens))
 	u.agents[1].config.Termination.Drain = 4 * time.Second // pooled connections stay open for a minute
 	u.agents[1].config.Timing.Port, u.agents[2].config.Timing.Port = time.Hour, time.Second
 	u.node = u.agents[0]

@@ -23,14 +23,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/yaml"
 
 	"aether.io/aether/internal/discovery/cache"
 	"aether.io/aether/internal/discovery/identity"
 	"aether.io/aether/internal/discovery/server"
 	"aether.io/aether/internal/model/fleet"
-	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/model/snapshot"
@@ -40,6 +37,7 @@ import (
 	"aether.io/aether/internal/proxy/drain"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/test/framework/controller"
+	"aether.io/aether/test/framework/controlplane"
 	"aether.io/aether/test/framework/freeport"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
@@ -170,18 +168,7 @@ func (r *rig) startEnvoy() {
 // apply passes YAML documents to the routing graph, and waits until the proxy has acknowledged the result.
 func (r *rig) apply(manifests ...string) {
 	r.t.Helper()
-	var changes []object.Change
-	for document := range strings.SplitSeq(strings.Join(manifests, "\n---\n"), "\n---\n") {
-		var meta metav1.TypeMeta
-		must.NoError(r.t, yaml.Unmarshal([]byte(document), &meta))
-		kind, known := routing.Describe(object.Kind(meta.Kind))
-		if !known {
-			kind = routing.PodKind()
-		}
-		o := kind.New()
-		must.NoError(r.t, yaml.UnmarshalStrict([]byte(document), o))
-		changes = append(changes, object.Change{Key: object.Key{Kind: kind.Kind, Namespace: o.GetNamespace(), Name: o.GetName()}, Object: o})
-	}
+	changes := controlplane.Changes(r.t, manifests...)
 	r.cache.Publish(r.graph.Apply(changes).Resources, resource.Watermark{})
 	wait.Contains(r.t, r.cache.Version(scope.SharedPool())+" [] []", func() string {
 		for _, p := range r.cache.Proxies() {
