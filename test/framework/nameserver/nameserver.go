@@ -50,7 +50,7 @@ func Resolver(pod *netns.Pod, network string) *net.Resolver {
 }
 
 // Serve answers the queries on a socket until the test ends.
-func Serve(t *testing.T, conn net.PacketConn) *Zone {
+func Serve(t testing.TB, conn net.PacketConn) *Zone {
 	t.Helper()
 	t.Cleanup(func() { _ = conn.Close() })
 	z := &Zone{records: map[string][]netip.Addr{}, aliases: map[string]string{}}
