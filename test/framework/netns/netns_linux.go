@@ -28,6 +28,14 @@ const insideVariable = "AETHER_TEST_IN_NAMESPACES"
 // Main returns only in a process that is root in its own namespaces, with loopback up. Call it first in
 // TestMain. The original process waits for that one, and exits with its status.
 func Main() {
+	if os.Getenv(carrierVariable) != "" {
+		err := runCarrier()
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "carry the test's links:", err)
+			os.Exit(1)
+		}
+		os.Exit(0)
+	}
 	if os.Getenv(insideVariable) != "" {
 		if err := setUp(); err != nil {
 			fmt.Fprintln(os.Stderr, "set up the test's network:", err)
