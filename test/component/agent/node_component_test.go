@@ -73,7 +73,7 @@ func newNode(t *testing.T, c *cluster) *node {
 		},
 		Host:     meshnode.NewHost(t, root),
 		NodeName: nodeName, RegistrarEndpoint: "https://" + registrarAddress, MeshConfigPath: in("etc/mesh-config.yaml"), AccessLog: in("access.log"),
-		Timing: lifecycle.Timing{Settle: time.Second, Missing: 200 * time.Millisecond}, ReceiveBufferKiB: agent.DefaultReceiveBufferKiB,
+		Timing: lifecycle.Timing{Settle: time.Second, Missing: 200 * time.Millisecond},
 	}}
 	t.Cleanup(n.inspect.Close)
 	return n
