@@ -63,6 +63,7 @@ func (p Pace) limit(ctx context.Context, r io.Reader) io.Reader {
 	offset, due := 0, time.Now()
 	return readerFunc(func(buffer []byte) (int, error) {
 		if offset == p.PauseAt && p.Pause > 0 {
+			Await(ctx, p.Hold)
 			due = time.Now().Add(p.Pause)
 			p.Pause = 0
 		}
@@ -88,6 +89,17 @@ func Pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):
+	}
+}
+
+// Await waits until a channel is closed or ctx is done. It does not wait for a nil channel.
+func Await(ctx context.Context, closed <-chan struct{}) {
+	if closed == nil {
+		return
+	}
+	select {
+	case <-ctx.Done():
+	case <-closed:
 	}
 }
 

@@ -40,7 +40,7 @@ func (c *Client) Run(ctx context.Context, e Exchange) Outcome {
 	o := Outcome{Path: call.path()}
 	o.Status, o.Response = c.act(ctx, call)
 	o.Request = c.Server.finish(ctx, call)
-	o.TimedOut = ctx.Err() != nil
+	o.Arrived, o.TimedOut = call.last != nil, ctx.Err() != nil
 	return o
 }
 
@@ -49,7 +49,7 @@ func (c *Client) act(ctx context.Context, call *call) (int, Received) {
 	defer cancel()
 	if arrived := c.Arrived; arrived != nil {
 		go func() {
-			call.awaitArrival(ctx)
+			Await(ctx, call.arrived)
 			arrived()
 		}()
 	}

@@ -95,6 +95,7 @@ type Pace struct {
 	Rate    int // bytes per second
 	PauseAt int // bytes before the pause
 	Pause   time.Duration
+	Hold    <-chan struct{} // if set, a Pause counts only from when it is closed
 }
 
 func (p Pace) String() string {
@@ -114,6 +115,7 @@ type Outcome struct {
 	Status   int      // 0 if none arrived; for gRPC, the equivalent in HTTP
 	Request  Received // by the server, in the last attempt
 	Response Received // by the client
+	Arrived bool // the request reached the server
 	TimedOut bool     // the context ended first
 }
 

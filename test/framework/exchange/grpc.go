@@ -84,7 +84,7 @@ func (c *Client) runGRPC(ctx context.Context, call *call) (int, Received) {
 	case codes.OK:
 		response.Trailer = strings.Join(stream.Trailer().Get(trailerName), ",")
 		return http.StatusOK, response
-	case codes.Unauthenticated:
+	case codes.Unauthenticated, codes.PermissionDenied:
 		response.Err = nil
 		return http.StatusUnauthorized, response
 	default:

@@ -20,12 +20,28 @@ func (c *Client) runHTTP(ctx context.Context, call *call) (int, Received) {
 	if c.transport == nil {
 		c.transport = c.newTransport()
 	}
-	response, err := c.transport.RoundTrip(c.newRequest(ctx, call))
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	request := c.newRequest(ctx, call)
+	if call.Ending == UploadAborted && c.Protocol == HTTP3 { // quic-go would reset only one direction
+		request.Body = cancelOnClose{request.Body, cancel}
+	}
+	response, err := c.transport.RoundTrip(request)
 	if err != nil {
 		return 0, Received{Err: err}
 	}
 	defer response.Body.Close()
 	return response.StatusCode, call.receiveHTTP(ctx, response)
+}
+
+type cancelOnClose struct {
+	io.Reader
+	cancel func()
+}
+
+func (c cancelOnClose) Close() error {
+	c.cancel()
+	return nil
 }
 
 func (c *Client) newRequest(ctx context.Context, call *call) *http.Request {

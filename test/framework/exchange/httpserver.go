@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -92,11 +93,12 @@ func (e Exchange) serveHTTP(ctx context.Context, w http.ResponseWriter, r *http.
 }
 
 func (e Exchange) respond(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
-	format := "%s"
+	body, format := e.download(ctx), "%s"
 	w.Header().Set("Content-Type", "text/plain")
 	switch framing := e.Response.Framing; {
 	case framing == Length:
 		w.Header().Set("Content-Length", strconv.Itoa(e.Response.Size))
+		body = io.LimitReader(body, int64(e.Response.Size)) // a pause after the end would delay the connection's next request
 	case framing == Trailers:
 		w.Header().Set("Trailer", trailerName)
 		defer w.Header().Set(trailerName, trailerValue)
@@ -113,7 +115,7 @@ func (e Exchange) respond(ctx context.Context, w http.ResponseWriter, r *http.Re
 		_, err := fmt.Fprintf(w, format, p)
 		flush()
 		return len(p), err
-	}, e.download(ctx))
+	}, body)
 	if err != nil && r.ProtoMajor == 1 {
 		e.Ending.interrupt(r.Context().Value(connKey{}).(net.Conn))
 	}

@@ -76,10 +76,3 @@ func (s *Server) finish(ctx context.Context, c *call) Received {
 		return Received{Err: ctx.Err()}
 	}
 }
-
-func (c *call) awaitArrival(ctx context.Context) {
-	select {
-	case <-c.arrived:
-	case <-ctx.Done():
-	}
-}

@@ -44,7 +44,7 @@ func (c *Client) runTCP(ctx context.Context, call *call) Received {
 		return Received{Err: err}
 	}
 	if call.Ending == UploadAborted { // otherwise the reset could discard the ID
-		call.awaitArrival(ctx)
+		Await(ctx, call.arrived)
 	}
 	return tcpTunnel(conn).actAsClient(ctx, call.Exchange)
 }
