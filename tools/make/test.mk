@@ -30,7 +30,7 @@ SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/.
 # Three suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
 NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/ingress/... ./test/component/reference/...
 # In these suites, Aether's goroutines run only in other processes, which the race detector does not see.
-NO_RACE    += ./test/compat $(addprefix ./test/component/,backends features grpcroute protocol telemetry)
+NO_RACE    += ./test/compat $(addprefix ./test/component/,backends features grpcroute protocol telemetry transfer)
 # These packages start no goroutines, although their tests against Envoy do.
 NO_RACE    += ./internal/envoy ./internal/envoy/check
 # Unit tests of sizes and of many generated cases. Only make unit runs them: the race detector makes them much slower.

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	maxPiece     = 32 << 10
+	maxPiece     = 32_000 // grpc-go allocates 1 MiB for a message above 32 KiB
 	trailerName  = "X-Exchange-Trailer"
 	trailerValue = "end"
 )

@@ -91,7 +91,7 @@ type Body struct {
 
 // Pace limits a writer or a reader. The zero value sets no limit.
 type Pace struct {
-	Piece   int // most bytes per call, up to the default of 32 KiB
+	Piece   int // most bytes per call, up to the default of 32,000
 	Rate    int // bytes per second
 	PauseAt int // bytes before the pause
 	Pause   time.Duration
@@ -115,7 +115,7 @@ type Outcome struct {
 	Status   int      // 0 if none arrived; for gRPC, the equivalent in HTTP
 	Request  Received // by the server, in the last attempt
 	Response Received // by the client
-	Arrived bool // the request reached the server
+	Arrived  bool     // the request reached the server
 	TimedOut bool     // the context ended first
 }
 

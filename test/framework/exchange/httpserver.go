@@ -5,7 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-"io"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
