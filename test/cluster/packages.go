@@ -74,6 +74,13 @@ func InstallPackages(ctx context.Context, profile Profile, progress io.Writer) e
 	return nil
 }
 
+// ClientPackages returns the Debian package of each command that the long tests of transfers run.
+func ClientPackages() map[string]string {
+	return map[string]string{
+		"curl": "curl", "wget": "wget", "python3": "python3", "node": "nodejs", "javac": "default-jdk-headless", "nginx": "nginx", "nsenter": "util-linux",
+	}
+}
+
 // InstallCommands installs the Debian package of each command that is not in PATH.
 func InstallCommands(ctx context.Context, packageOf map[string]string, progress io.Writer) error {
 	var names []string

@@ -4,6 +4,7 @@
 //	ctl component-programs                               build the binaries that component tests need
 //	ctl earlier-releases                                 build the releases that only long tests need
 //	ctl packages                                         install the Debian packages that nodes need
+//	ctl clients                                          install the Debian packages of the HTTP clients that long tests run
 //	ctl browser                                          install the Debian packages that the console's checks need
 //	ctl [-dir DIR] [-spire] [-nodes N] up                start the cluster
 //	ctl [-dir DIR] -envoy FILE prepare                   provide Helm and stand-ins for public images
@@ -73,6 +74,8 @@ func run(ctx context.Context, args []string) error {
 		return buildReleases(ctx, build.EarlierReleases()...)
 	case "packages":
 		return cluster.InstallPackages(ctx, profile, os.Stderr)
+	case "clients":
+		return cluster.InstallCommands(ctx, cluster.ClientPackages(), os.Stderr)
 	case "browser":
 		return cluster.InstallCommands(ctx, map[string]string{"chromium": "chromium", "chromedriver": "chromium-driver", "npm": "npm"}, os.Stderr)
 	case "up":
