@@ -154,6 +154,7 @@ bench: build envoy cluster-programs ## run benchmarks (needs nginx and micromamb
 	@$(GO) build -o .build/bench ./test/bench
 	@.build/bench -baseline '$(BASELINE)' $(BENCHFLAGS)
 	@$(if $(BASELINE)$(BENCHFLAGS),,$(MAKE) bench-node)
+	@$(if $(BASELINE)$(BENCHFLAGS),,$(MAKE) bench-transfer)
 	@$(if $(BASELINE)$(BENCHFLAGS),,$(call on-new-cluster,bench-mesh))
 
 .PHONY: bench-page
@@ -162,6 +163,7 @@ bench-page: ## measure all figures of docs/performance.md in one run, and replac
 	@$(MAKE) bench BASELINE=latest BENCHFLAGS='-only standalone -rounds 1 -largest 20000 -gateway-policy'
 	@$(MAKE) bench BASELINE=latest BENCHFLAGS='-only routes,rest,fleet -resting 30s'
 	@$(MAKE) bench-node
+	@$(MAKE) bench-transfer
 	@$(call on-new-cluster,bench-mesh)
 	@$(MAKE) bench BASELINE=latest BENCHFLAGS='-only release,ingress'
 
@@ -169,6 +171,11 @@ bench-page: ## measure all figures of docs/performance.md in one run, and replac
 bench-node: build envoy component-programs ## part of bench: compare a mesh node's memory and idle CPU with the latest release (needs root)
 	@$(TEST_ENV) $(GO) test $(TEST_ARGS) -tags component,long -count 1 -v -timeout 30m -run '^TestLongNodeCost$$' $(TESTFLAGS) ./test/component/agent | \
 	  sed -E -e '/^=== |--- PASS|^PASS|^ok/d' -e 's/.*result: //'
+
+.PHONY: bench-transfer
+bench-transfer: build envoy ## part of bench: compare transfers with nginx and the latest release (needs root; TESTS=Capacity or TESTS=Speed/download-gRPC selects rows)
+	@$(TEST_ENV) $(GO) test $(TEST_ARGS) -tags component,long -run '^$$' -bench '$(or $(value TESTS),.)' -benchtime 1x $(TESTFLAGS) ./test/bench/transfer | \
+	  sed -E '/ns\/op$$|^(goos|goarch|pkg|PASS|ok)/d'
 
 .PHONY: bench-mesh
 bench-mesh: ## the last part of bench: compare meshed and unmeshed pods (after cluster-up; needs root)
@@ -308,8 +315,12 @@ multi-cluster-test: build envoy cluster-programs cluster-down ## test failover b
 earlier-releases: $(CLUSTER)
 	@$(CLUSTER) earlier-releases
 
+.PHONY: client-programs
+client-programs: $(CLUSTER)
+	@$(CLUSTER) clients
+
 .PHONY: long-test
-long-test: component-programs earlier-releases cluster-programs cluster-down ## run the TestLong tests, which are too slow for CI (removes a running test cluster)
+long-test: component-programs client-programs earlier-releases cluster-programs cluster-down ## run the TestLong tests, which are too slow for CI (removes a running test cluster)
 	$(CLUSTER_TEST) -tags long,component,cluster -timeout 90m -p 1 -run '^TestLong' $(TESTFLAGS) $(sort $(dir $(LONG_FILES)))
 
 # The revision that the chaos test installs first and upgrades from.

@@ -72,7 +72,7 @@ func (g *gateway) manifests() string {
 		backends = append(backends, fmt.Sprint("requestBufferKiB: ", BodyLimit>>10))
 	}
 	if g.c.StreamWindowKiB != 0 {
-		backends = append(backends, fmt.Sprintf("http2: {streamWindowKiB: %d}", g.c.StreamWindowKiB))
+		backends = append(backends, fmt.Sprintf("http2: {streamWindowKiB: %d, connectionWindowKiB: 262144}", g.c.StreamWindowKiB))
 	}
 	all := []string{
 		fmt.Sprintf("{apiVersion: %s, kind: GatewayClass, metadata: {name: aether}, spec: {controllerName: %s}}", gatewayAPI, controllerName),
