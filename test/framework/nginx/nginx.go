@@ -63,7 +63,7 @@ func Start(t testing.TB, c Config) {
 // text returns nginx.conf. The default buffers of 4 KiB would make the CPU the limit of a transfer.
 func (c Config) text() string {
 	const process = "daemon off; master_process off; user root; pid nginx.pid; events {}"
-	listen, pass := c.Listen, "proxy_http_version 1.1; proxy_buffer_size 64k; proxy_pass http://"
+	listen, pass := c.Listen, "proxy_http_version 1.1; proxy_buffer_size 64k; proxy_buffers 4 64k; proxy_pass http://"
 	switch c.Mode {
 	case TCP:
 		return fmt.Sprintf("load_module %s; %s stream { server { listen %s; proxy_buffer_size 64k; proxy_pass %s; } }", streamModule, process, listen, c.Backend)
