@@ -1,134 +1,76 @@
 package netns
 
 import (
-	"encoding/binary"
 	"fmt"
-	"net"
-	"net/netip"
-	"os"
+	"testing"
+	"time"
 
-	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
+
+	"aether.io/aether/test/framework/must"
 )
 
-// The functions in this file act on the network namespace of the calling thread.
+// Link describes the network between one pod and all others. The zero value adds nothing to a veth pair.
+// It needs /dev/net/tun, but not netem: a child process carries the frames between two TAP devices.
+type Link struct {
+	RoundTrip time.Duration
+	Loss      float64 // the share of IP packets that each direction drops, from 0 to 1
+	Seed      uint64  // selects the packets to drop, by their position
+	Rate      int     // bytes per second in each direction; 0 is unlimited
+}
 
-const (
-	create   = netlink.Create | netlink.Excl
-	vethPeer = 1 // VETH_INFO_PEER
-)
-
-// request sends one rtnetlink message, which consists of a fixed header and attributes.
-func request(what string, kind netlink.HeaderType, flags netlink.HeaderFlags, header []byte, fill func(*netlink.AttributeEncoder)) error {
-	body, err := encode(header, fill)
-	if err != nil {
-		return fmt.Errorf("%s: %w", what, err)
+func (l Link) String() string {
+	text := l.RoundTrip.String()
+	if l.Loss > 0 {
+		text += fmt.Sprintf(",%g%%loss", 100*l.Loss)
 	}
-	conn, err := netlink.Dial(unix.NETLINK_ROUTE, nil)
-	if err != nil {
-		return fmt.Errorf("%s: %w", what, err)
+	if l.Rate > 0 {
+		text += fmt.Sprintf(",%dkBps", l.Rate/1000)
 	}
-	defer conn.Close()
-	if _, err := conn.Execute(netlink.Message{Header: netlink.Header{Type: kind, Flags: netlink.Request | netlink.Acknowledge | flags}, Data: body}); err != nil {
-		return fmt.Errorf("%s: %w", what, err)
+	return text
+}
+
+// connect adds a device to the test's namespace and its peer eth0 to the pod's.
+func (l Link) connect(t testing.TB, name string, p *Pod) error {
+	if l == (Link{}) {
+		return addVeth(name, "eth0", p.Path)
 	}
-	return nil
-}
-
-func encode(header []byte, fill func(*netlink.AttributeEncoder)) ([]byte, error) {
-	e := netlink.NewAttributeEncoder()
-	fill(e)
-	attributes, err := e.Encode()
-	return append(header, attributes...), err
-}
-
-// linkHeader returns an ifinfomsg that sets the flags.
-func linkHeader(flags uint32) []byte {
-	return binary.NativeEndian.AppendUint32(binary.NativeEndian.AppendUint32(make([]byte, 8), flags), flags)
-}
-
-func addBridge(name string) error {
-	return request("add bridge "+name, unix.RTM_NEWLINK, create, linkHeader(0), func(e *netlink.AttributeEncoder) {
-		e.String(unix.IFLA_IFNAME, name)
-		// A bridge without its own MAC address changes it whenever a port is added or removed.
-		e.Bytes(unix.IFLA_ADDRESS, []byte{2, 0, 0, 0, 0, 1})
-		e.Nested(unix.IFLA_LINKINFO, func(e *netlink.AttributeEncoder) error {
-			e.String(unix.IFLA_INFO_KIND, "bridge")
-			return nil
-		})
-	})
-}
-
-// addVeth adds a veth pair whose peer is in the namespace at path.
-func addVeth(name, peer, path string) error {
-	namespace, err := os.Open(path)
+	outer, err := l.openTAP(t, name)
 	if err != nil {
 		return err
 	}
-	defer namespace.Close()
-	other, err := encode(linkHeader(0), func(e *netlink.AttributeEncoder) {
-		e.String(unix.IFLA_IFNAME, peer)
-		e.Uint32(unix.IFLA_NET_NS_FD, uint32(namespace.Fd()))
+	var inner int
+	err = p.Do(func() (err error) {
+		inner, err = l.openTAP(t, "eth0")
+		return err
 	})
 	if err != nil {
 		return err
 	}
-	return request("add veth "+name, unix.RTM_NEWLINK, create, linkHeader(0), func(e *netlink.AttributeEncoder) {
-		e.String(unix.IFLA_IFNAME, name)
-		e.Nested(unix.IFLA_LINKINFO, func(e *netlink.AttributeEncoder) error {
-			e.String(unix.IFLA_INFO_KIND, "veth")
-			e.Nested(unix.IFLA_INFO_DATA, func(e *netlink.AttributeEncoder) error {
-				e.Bytes(vethPeer, other)
-				return nil
-			})
-			return nil
-		})
-	})
+	return l.startCarrying(t, outer, inner)
 }
 
-func index(link string) (uint32, error) {
-	i, err := net.InterfaceByName(link)
+// openTAP adds a device to the namespace of the calling thread, until the test ends.
+func (l Link) openTAP(t testing.TB, name string) (int, error) {
+	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return 0, fmt.Errorf("find link %s: %w", link, err)
+		return 0, fmt.Errorf("open /dev/net/tun, which needs root or mode 0666: %w", err)
 	}
-	return uint32(i.Index), nil
-}
-
-// setUpLink brings a link up, and attaches it to the bridge master unless that is empty.
-func setUpLink(name, master string) (err error) {
-	var masterIndex uint32
-	if master != "" {
-		if masterIndex, err = index(master); err != nil {
-			return err
-		}
-	}
-	return request("set up link "+name, unix.RTM_SETLINK, 0, linkHeader(unix.IFF_UP), func(e *netlink.AttributeEncoder) {
-		e.String(unix.IFLA_IFNAME, name)
-		e.Uint32(unix.IFLA_MASTER, masterIndex)
-	})
-}
-
-func addAddress(link string, ip netip.Addr) error {
-	i, err := index(link)
+	t.Cleanup(func() { _ = unix.Close(fd) })
+	settings := must.OrPanic(unix.NewIfreq(name))
+	settings.SetUint16(unix.IFF_TAP | unix.IFF_NO_PI | unix.IFF_VNET_HDR)
+	err = unix.IoctlIfreq(fd, unix.TUNSETIFF, settings)
 	if err != nil {
-		return err
+		return 0, fmt.Errorf("add TAP device %s: %w", name, err)
 	}
-	header := []byte{unix.AF_INET, prefixLength, 0, unix.RT_SCOPE_UNIVERSE} // ifaddrmsg
-	if ip.Is6() {                                                           // without duplicate address detection, the address is usable at once
-		header = []byte{unix.AF_INET6, prefixLength6, unix.IFA_F_NODAD, unix.RT_SCOPE_UNIVERSE}
+	// With segmentation offload, one frame carries 64 KiB. Loss and a rate apply to packets of the real size.
+	offloads := unix.TUN_F_CSUM
+	if l.Loss == 0 && l.Rate == 0 {
+		offloads |= unix.TUN_F_TSO4 | unix.TUN_F_TSO6
 	}
-	header = binary.NativeEndian.AppendUint32(header, i)
-	return request("add address "+ip.String(), unix.RTM_NEWADDR, create, header, func(e *netlink.AttributeEncoder) {
-		e.Bytes(unix.IFA_LOCAL, ip.AsSlice())
-	})
-}
-
-func addDefaultRoute(gateway netip.Addr) error {
-	header := []byte{unix.AF_INET, 0, 0, 0, unix.RT_TABLE_MAIN, unix.RTPROT_BOOT, unix.RT_SCOPE_UNIVERSE, unix.RTN_UNICAST, 0, 0, 0, 0} // rtmsg
-	if gateway.Is6() {
-		header[0] = unix.AF_INET6
+	err = unix.IoctlSetInt(fd, unix.TUNSETOFFLOAD, offloads)
+	if err != nil {
+		return 0, fmt.Errorf("enable offloads on %s: %w", name, err)
 	}
-	return request("add the default route", unix.RTM_NEWROUTE, create, header, func(e *netlink.AttributeEncoder) {
-		e.Bytes(unix.RTA_GATEWAY, gateway.AsSlice())
-	})
+	return fd, setQueueLength(name, maxInFlight)
 }
