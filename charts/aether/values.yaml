@@ -417,7 +417,7 @@ mesh:
   # most this much per round trip. With 0 or null, the buffers between pods grow while memory is free.
   receiveBufferKiB: null
   # Flow control window of each HTTP/2 or gRPC stream between pods, in KiB, from 64 to 65536. A stream gets at most this
-  # much per round trip, and a stalled one holds about as much on each of its nodes. null means 2048.
+  # much per round trip, and a stalled one holds about as much on each of its nodes. null means 1536.
   streamWindowKiB: null
   # Additional IP addresses from which strict pods accept plaintext connections to their probe ports. The agent
   # finds the source address of the kubelet's probes itself, unless the network rewrites it.

@@ -29,13 +29,13 @@ type TCPKeepalive struct {
 //
 // +kubebuilder:object:generate=true
 type HTTP2Windows struct {
-	// Window of each stream, in KiB. Default 1024 for clients. For backends, it is 2048, or 128 if connectionWindowKiB is set.
+	// Window of each stream, in KiB. Default 1024, or 128 for backends if connectionWindowKiB is set.
 	// +optional
 	// +kubebuilder:validation:Minimum=64
 	// +kubebuilder:validation:Maximum=65536
 	StreamWindowKiB *int32 `json:"streamWindowKiB,omitempty"`
 
-	// Window of each connection, in KiB. Default 16384, or 262144 for backends if streamWindowKiB is not set either.
+	// Window of each connection, in KiB. Default 16384, or 131072 for backends if streamWindowKiB is not set either.
 	// +optional
 	// +kubebuilder:validation:Minimum=64
 	// +kubebuilder:validation:Maximum=262144
@@ -61,7 +61,7 @@ func effectiveWindows(c, g *HTTP2Windows, defaultStreamKiB int32) *HTTP2Windows 
 // share a connection.
 func effectiveBackendWindows(c, g *HTTP2Windows) *HTTP2Windows {
 	if *c == (HTTP2Windows{}) && *g == (HTTP2Windows{}) {
-		return &HTTP2Windows{StreamWindowKiB: new(int32(2048)), ConnectionWindowKiB: new(int32(262144))}
+		return &HTTP2Windows{StreamWindowKiB: new(int32(1024)), ConnectionWindowKiB: new(int32(131072))}
 	}
 	return effectiveWindows(c, g, 128)
 }

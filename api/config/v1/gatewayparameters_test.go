@@ -52,7 +52,7 @@ backends:
   allowUnverifiedTLS: false
   allowStreamedProcessing: false
   outlierDetection: {enabled: true}
-  http2: {streamWindowKiB: 2048, connectionWindowKiB: 262144}
+  http2: {streamWindowKiB: 1024, connectionWindowKiB: 131072}
 drainSeconds: 600
 routeScopes: Auto
 `

@@ -18,8 +18,6 @@ const retryFilter = "aether.retry"
 func retryIdempotent() (*matchingv3.ExtensionWithMatcher, error) {
 	var p wire.Packer
 	mark := requestMutations(set("x-envoy-retry-on", "reset", overwrite))
-	// The first test spares POST, which gRPC uses, the comparison with each of the methods.
-	idempotent := wire.AllOf(wire.Not(methodIn(&p, "POST")), methodIn(&p, wire.IdempotentMethods()...))
-	filter := onlyIf(&p, idempotent, retryFilter, mark)
+	filter := onlyIf(&p, methodIn(&p, wire.IdempotentMethods()...), retryFilter, mark)
 	return filter, p.Err()
 }

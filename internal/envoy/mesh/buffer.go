@@ -6,8 +6,8 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// DefaultStreamWindowKiB allows a stream 10 to 20 MB/s at a round trip of 100 ms.
-const DefaultStreamWindowKiB = 2048
+// DefaultStreamWindowKiB allows a stream 7 to 15 MB/s at a round trip of 100 ms.
+const DefaultStreamWindowKiB = 1536
 
 // Buffers limits the data that a peer on the network may send ahead, and so its speed. The zero value has the defaults.
 type Buffers struct {
