@@ -30,7 +30,7 @@ SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/.
 # Three suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
 NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/ingress/... ./test/component/reference/...
 # In these suites, Aether's goroutines run only in other processes, which the race detector does not see.
-NO_RACE    += ./test/compat $(addprefix ./test/component/,backends features grpcroute protocol telemetry transfer)
+NO_RACE    += ./test/compat ./test/framework/testbed $(addprefix ./test/component/,backends features grpcroute protocol telemetry transfer)
 # These packages start no goroutines, although their tests against Envoy do.
 NO_RACE    += ./internal/envoy ./internal/envoy/check
 # Unit tests of sizes and of many generated cases. Only make unit runs them: the race detector makes them much slower.
@@ -58,7 +58,7 @@ test-programs: build envoy $(RUNNER)
 
 .PHONY: check
 check: ## run static, docs, all component tests and the race detector (needs git history, a C compiler and user namespaces)
-	@$(STAGES) 'check-generate component-programs' -- 'race-component-test race-unit-test' 'no-race-test lint cross-check generator-test lint-workflows docs'
+	@$(STAGES) 'check-generate component-programs' -- 'race-component-test race-unit-test' 'no-race-test lint cross-check generator-test lint-workflows docs' -- transfer-test
 
 .PHONY: static
 static: check-generate lint cross-check generator-test lint-workflows ## run the checks that start none of the programs under test
@@ -72,12 +72,18 @@ smoke-test: test-programs
 	@$(RUN_TESTS) -tags component $(TESTFLAGS) $(SMOKE)
 
 .PHONY: unit-and-component
-unit-and-component: unit no-race-test race-test
+unit-and-component: unit no-race-test race-test transfer-test
 
 .PHONY: no-race-test
 no-race-test: component-programs $(RUNNER)
 	@$(RUN_TESTS) -tags component -run $(call tests-in,$(COMPONENT_FILES)) $(TESTFLAGS) \
-	  $(filter $(call packages,$(NO_RACE)),$(COMPONENT_PACKAGES))
+	  $(filter-out $(call packages,$(TRANSFER)),$(filter $(call packages,$(NO_RACE)),$(COMPONENT_PACKAGES)))
+
+# Hundreds of exchanges at once need both cores of a small machine, or connections time out. Nothing runs beside them.
+TRANSFER := ./test/component/transfer
+.PHONY: transfer-test
+transfer-test: test-programs
+	@$(RUN_TESTS) -tags component $(TRANSFER) $(TESTFLAGS)
 
 .PHONY: race-test race-component-test race-unit-test
 race-test: race-component-test race-unit-test

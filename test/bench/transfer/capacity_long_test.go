@@ -16,12 +16,7 @@ import (
 	"aether.io/aether/test/framework/testbed"
 )
 
-const (
-	memoryLimit = 128 << 20
-	offered     = 400 // slow downloads
-)
-
-// BenchmarkCapacity offers more slow downloads than fit in Envoy's memory, and counts those that it keeps.
+// BenchmarkCapacity adds slow downloads until the first is shed.
 func BenchmarkCapacity(b *testing.B) {
 	rows := []string{"Path\t" + build.LatestRelease().Version + "\tthis tree"}
 	for _, path := range []testbed.Path{testbed.HTTPRoute, testbed.MeshHTTP} {
@@ -35,23 +30,23 @@ func BenchmarkCapacity(b *testing.B) {
 			})
 		}
 	}
-	printTable(fmt.Sprintf("Slow downloads that remain of %d, with %d MiB for each Envoy.", offered, memoryLimit>>20), rows)
+	printTable("Slow downloads that fit with the chart's memory limit.", rows)
 }
 
 // downloadsKept counts at the backend, because a slow client notices a reset late.
 func downloadsKept(b *testing.B, r testbed.Route, programDir string) int64 {
-	const atOnce, settle = 16, 5 * time.Second
-	var open atomic.Int64
+	const atOnce, most = 16, 4000
+	var started, kept atomic.Int64
 	handler := http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		open.Add(1)
-		defer open.Add(-1)
+		started.Add(1)
 		new(flood.Server).ServeHTTP(w, req)
+		kept.CompareAndSwap(0, started.Load())
 	})
 	to := testbed.Start(b, testbed.Config{
-		Programs: programDir, Routes: []testbed.Route{r}, MemoryLimit: memoryLimit,
+		Programs: programDir, Routes: []testbed.Route{r},
 		Serve: func(backend testbed.Backend) { flood.Serve(b, backend.Listener, handler) },
 	}).Through(r)
-	ctx, cancel := context.WithTimeout(b.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(b.Context(), 3*time.Minute)
 	defer cancel()
 	// Each download has its own connection, so that closing one ends no other.
 	download := flood.Transfer(func(ctx context.Context, _ http.RoundTripper, url string, slowed func()) {
@@ -59,10 +54,11 @@ func downloadsKept(b *testing.B, r testbed.Route, programDir string) int64 {
 		defer via.CloseIdleConnections()
 		flood.SlowDownload(ctx, via, url, slowed)
 	})
-	started := download.Start(ctx, nil, to.URL(), offered, atOnce)
-	<-time.After(settle)
-	if started == 0 || ctx.Err() != nil {
-		b.Fatalf("%d downloads started, and the others failed or stalled", started)
+	for n := 0; n < most && kept.Load() == 0; n += atOnce {
+		download.Start(ctx, nil, to.URL(), atOnce, atOnce)
 	}
-	return open.Load()
+	if kept.Load() == 0 || ctx.Err() != nil {
+		b.Fatalf("%d downloads started, and none was shed in time", started.Load())
+	}
+	return kept.Load()
 }

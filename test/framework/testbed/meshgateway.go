@@ -32,7 +32,7 @@ func (g *meshGateway) start() {
 func (g *meshGateway) run() {
 	g.running = g.cluster.newProxyPod(g.name, g.proxy)
 	g.running.run("aether-proxy", svid.SharedProxyAccount, "--scope=shared", "--proxy-id="+g.running.name,
-		"--drain-delay=1ms") // there is no load balancer to wait for
+		"--drain-timeout="+envoyDrainSeconds+"s", "--drain-delay=1ms") // there is no load balancer to wait for
 	g.cluster.awaitApplied()
 }
 

@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"aether.io/aether/internal/proxy/envoyadmin"
+	"aether.io/aether/internal/proxy/linger"
 	"aether.io/aether/test/framework/instance"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/programs"
@@ -75,7 +76,8 @@ func (s *standalone) drain(exit bool) {
 		must.NoError(s.t, syscall.Kill(s.instance.Supervisor(), syscall.SIGTERM))
 		return
 	}
-	// A standalone proxy has no drain socket. This is its only request to Envoy in the phase Waning.
+	// A standalone proxy has no drain socket. These are its steps in the phase Waning.
+	_ = linger.ExpectDrain(s.t.Context(), s.instance.State.AdminSocket()) // 0.4.0 lacks it
 	admin := envoyadmin.New(s.instance.State.AdminSocket())
 	defer admin.Close()
 	must.NoError(s.t, admin.StartDraining(s.t.Context()))
