@@ -2,8 +2,10 @@ package mesh
 
 import (
 	"cmp"
+	"time"
 
 	clusterv3 "github.com/envoyproxy/go-control-plane/envoy/config/cluster/v3"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy/check"
@@ -25,6 +27,7 @@ func CheckPeer(p *meshv1.Peer) error {
 func PodCluster(p *meshv1.Peer, preload bool, receive wire.ReceiveBuffer) (*resource.Resource, error) {
 	var b builder
 	c := newCluster(&b, PodClusterName(p.GetIp()), clusterv3.Cluster_STATIC, receive)
+	c.ConnectTimeout = durationpb.New(10 * time.Second) // no other endpoint could answer sooner after lost packets
 	if mesh.IsIPv6(p.GetIp()) {
 		allowIPv6(c)
 	}
