@@ -69,7 +69,7 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	if p.drain, err = drain.New(drain.Config{
-		Envoy: drainingEnvoy{p.Admin, p}, Absent: envoyadmin.ErrAbsent, Frozen: p.Liveness.Frozen, Reset: p.ResetConnections,
+		Envoy: p.DrainingEnvoy(), Absent: envoyadmin.ErrAbsent, Frozen: p.Liveness.Frozen, Reset: p.ResetConnections,
 		Timing: c.Drain, Log: c.Log, Registerer: c.Metrics,
 		OnChange: func(s drain.State) {
 			p.Journal.Add(time.Now(), journal.State, "drain: "+s.Phase.String(), s)

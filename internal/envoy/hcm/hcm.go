@@ -9,6 +9,7 @@ import (
 
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
+	compositev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/composite/v3"
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
 	chainv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/filter_chain/v3"
 	routerv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/router/v3"
@@ -103,7 +104,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 	http1 := c.http1Options(&p)
 	replies := gatewayReplies()
 	replies.Mappers = append(replies.Mappers, c.nginxReplies(&p)...)
-	m := &hcmv3.HttpConnectionManager{
+	return &hcmv3.HttpConnectionManager{
 		CodecType:                     hcmv3.HttpConnectionManager_AUTO,
 		StatPrefix:                    statPrefix(c.Table),
 		RouteSpecifier:                &hcmv3.HttpConnectionManager_ScopedRoutes{ScopedRoutes: scopedRoutes(keyEnd)},
@@ -123,6 +124,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 
 		StreamIdleTimeout:         wire.Timeout(c.StreamIdleTimeout),
 		StreamFlushTimeout:        durationpb.New(streamFlushTimeout),
+		DelayedCloseTimeout:       afterFlush(),
 		RequestHeadersTimeout:     durationpb.New(requestHeadersTimeout),
 		MaxRequestHeadersKb:       c.MaxHeaders.KiB(),
 		CommonHttpProtocolOptions: c.commonOptions(),
@@ -130,11 +132,7 @@ func (c Config) connectionManager() (*hcmv3.HttpConnectionManager, error) {
 		Http2ProtocolOptions:      c.http2Options(),
 		UpgradeConfigs:            c.upgradeConfigs(),
 		LocalReplyConfig:          replies,
-	}
-	if !c.QUIC {
-		closeAfterFlush(&p, m)
-	}
-	return m, p.Err()
+	}, p.Err()
 }
 
 // noInternalAddresses makes Envoy treat all clients as external, so that it never marks a request as
@@ -153,6 +151,9 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	var p wire.Packer
 	var filters []*hcmv3.HttpFilter
 	use := func(name string, m wire.Message) { filters = append(filters, httpFilter(&p, name, m)) }
+	if !c.QUIC {
+		use(lingerFilter, &compositev3.Composite{Matcher: lingerIfEarly(&p)})
+	}
 	use(guardFilter, guard(&p))
 	if hosts := c.Certificates.hostGuard(&p); hosts != nil {
 		use(hostFilter, hosts)
@@ -177,7 +178,7 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 		last = append(last, reconnect(&p))
 	}
 	filters = append(filters, optional(&p, last...)...)
-	use(peerFailureFilter, savePeerFailure())
+	use(peerFailureFilter, &compositev3.Composite{Matcher: createIf(&p, hasPeerFailure(&p), savePeerFailure(&p))})
 	retry, err := retryIdempotent()
 	p.Check(err)
 	use(retryFilter, retry)

@@ -1,10 +1,13 @@
 package hcm
 
 import (
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	accesslogv3 "github.com/envoyproxy/go-control-plane/envoy/config/accesslog/v3"
+	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	metadatav3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/header_to_metadata/v3"
 	hcmv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/http_connection_manager/v3"
 
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
 )
 
@@ -33,14 +36,18 @@ func (p Pod) reportFailures(replies *hcmv3.LocalReplyConfig) {
 	}
 }
 
-// savePeerFailure returns the settings of peerFailureFilter. Before version 0.4, an agent's Envoy marks its own errors
+func hasPeerFailure(p *wire.Packer) *predicate {
+	return p.HasResponseHeader(FailureHeader, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Contains{Contains: " "}})
+}
+
+// savePeerFailure returns peerFailureFilter. Before version 0.4, an agent's Envoy marks its own errors
 // only as retriable, and the first rule keeps them from being taken for the application's.
-func savePeerFailure() *metadatav3.Config {
+func savePeerFailure(p *wire.Packer) *corev3.TypedExtensionConfig {
 	save := func(value string) *metadatav3.Config_KeyValuePair {
 		return &metadatav3.Config_KeyValuePair{MetadataNamespace: peerFailureFilter, Key: peerFailureKey, Value: value}
 	}
-	return &metadatav3.Config{ResponseRules: []*metadatav3.Config_Rule{
-		{Header: mesh.RetriableHeader, OnHeaderPresent: save("- unreported")},
+	return p.Extension(peerFailureFilter, &metadatav3.Config{ResponseRules: []*metadatav3.Config_Rule{
+		{Header: mesh.RetriableHeader, OnHeaderPresent: save("- unreported"), Remove: true},
 		{Header: FailureHeader, OnHeaderPresent: save(""), Remove: true},
-	}}
+	}})
 }

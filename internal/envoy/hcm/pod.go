@@ -37,7 +37,6 @@ type Pod struct {
 	Inbound         bool
 	Egress          bool   // outbound only: the destination is outside the cluster
 	Relayed         bool   // inbound only: the connection has no TLS, because it comes through the pod's relay
-	HTTP2           bool   // the manager gets only the HTTP/2 connections of applications
 	PeerWindow      uint32 // inbound only: the flow control window of an HTTP/2 stream, in bytes
 	Scope           string // inbound and egress HTTP only: the name of the route scope
 	Decision        string // inbound and egress TCP only: Allowed, Denied, or empty if no policy decides

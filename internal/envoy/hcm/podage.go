@@ -8,12 +8,13 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-const defaultClientAge = 3 * time.Minute
+// DefaultClientAge is the age at which Envoy drains an application's HTTP connection.
+const DefaultClientAge = 3 * time.Minute
 
 // limitClientAge makes clients reconnect, and so resolve names again. Their connections end in Envoy, and
 // would otherwise outlive the address of a deleted Service. Open streams continue, and an HTTP/1
 // connection closes only after a response that announces it, so no request is lost.
 func (p Pod) limitClientAge(m *hcmv3.HttpConnectionManager) {
-	m.CommonHttpProtocolOptions.MaxConnectionDuration = durationpb.New(cmp.Or(p.ClientAge, defaultClientAge))
+	m.CommonHttpProtocolOptions.MaxConnectionDuration = durationpb.New(cmp.Or(p.ClientAge, DefaultClientAge))
 	m.Http1SafeMaxConnectionDuration = true
 }

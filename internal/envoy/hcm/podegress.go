@@ -92,7 +92,6 @@ func (p Pod) EgressFilter() (*listenerv3.Filter, error) {
 		}},
 	})
 	p.limitClientAge(m)
-	p.configureClose(&pack, m)
 	return pack.Filter(managerFilter, m), pack.Err()
 }
 

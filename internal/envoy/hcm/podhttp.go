@@ -3,9 +3,11 @@ package hcm
 import (
 	"slices"
 
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
+	compositev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/composite/v3"
 	corsv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/cors/v3"
 	headersv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/header_mutation/v3"
 	rbacv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/rbac/v3"
@@ -71,6 +73,7 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 		LocalReplyConfig:             localReplies(),
 
 		StreamIdleTimeout:         never,
+		DelayedCloseTimeout:       afterFlush(),
 		MaxRequestHeadersKb:       MeshHeaders.KiB(),
 		CommonHttpProtocolOptions: &corev3.HttpProtocolOptions{IdleTimeout: never, MaxHeadersCount: wrapperspb.UInt32(MeshHeaderCount)},
 		HttpProtocolOptions:       h1,
@@ -78,7 +81,7 @@ func meshManager(p *wire.Packer, statPrefix string) *hcmv3.HttpConnectionManager
 	}
 }
 
-// Filter returns the pod's connection manager as a network filter. Each pod has five, so they avoid regexes and CEL
+// Filter returns the pod's connection manager as a network filter. Each pod has three, so they avoid regexes and CEL
 // expressions, which take 4 to 9 KiB each in Envoy.
 func (p Pod) Filter() (*listenerv3.Filter, error) {
 	var pack wire.Packer
@@ -106,7 +109,9 @@ func (p Pod) Filter() (*listenerv3.Filter, error) {
 		m.Http2ProtocolOptions.InitialStreamWindowSize = wrapperspb.UInt32(MeshRetryBuffer)
 		p.limitClientAge(m)
 	}
-	p.configureClose(&pack, m)
+	if p.Inbound && !p.Relayed {
+		m.DrainTimeout = durationpb.New(peerCloseTimeout)
+	}
 	return pack.Filter(managerFilter, m), pack.Err()
 }
 
@@ -188,15 +193,13 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		filters[len(filters)-1].Disabled = !p.Collector
 		filters = append(filters, saveTarget(pack))
 		filters[len(filters)-1].Disabled = !p.Collector
-		restore.ResponseMutations = []*mutationv3.HeaderMutation{remove(mesh.RetriableHeader)}
 	}
-	if !p.HTTP2 {
-		restore.ResponseMutations = append(restore.ResponseMutations, markEarly())
+	if p.Egress {
+		restore.ResponseMutations = append(restore.ResponseMutations, remove(mesh.RetriableHeader))
 	}
+	restore.ResponseMutations = append(restore.ResponseMutations, markEarly())
+	use(lingerFilter, &compositev3.Composite{Matcher: p.rareResponses(pack)})
 	use("aether.restore", &headersv3.HeaderMutation{Mutations: restore})
-	if !p.Inbound && !p.Egress {
-		use(peerFailureFilter, savePeerFailure())
-	}
 	if !p.Inbound { // the inbound side leaves these retries to the caller, which has other endpoints
 		retry, err := retryIdempotent()
 		pack.Check(err)
@@ -204,6 +207,19 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 	}
 	use("envoy.filters.http.router", &routerv3.Router{SuppressEnvoyHeaders: true})
 	return filters
+}
+
+// rareResponses returns the matcher for early responses and for the failures of a peer's Envoy. They share a filter,
+// because each filter adds 2% to the CPU time of a request.
+func (p Pod) rareResponses(pack *wire.Packer) *matchv3.Matcher {
+	if p.Inbound || p.Egress {
+		return lingerIfEarly(pack)
+	}
+	isRetriable := pack.HasResponseHeader(mesh.RetriableHeader, wire.MatcherRegex(`\C*`))
+	failures := createIf(pack, wire.AnyOf(hasPeerFailure(pack), isRetriable), savePeerFailure(pack))
+	m := lingerIfEarly(pack, savePeerFailure(pack))
+	m.OnNoMatch = &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: failures}}
+	return m
 }
 
 func httpFilter(p *wire.Packer, name string, m wire.Message) *hcmv3.HttpFilter {

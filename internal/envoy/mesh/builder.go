@@ -5,11 +5,9 @@ import (
 
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	routev3 "github.com/envoyproxy/go-control-plane/envoy/config/route/v3"
-	httpinspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/http_inspector/v3"
 	destinationv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/original_dst/v3"
 	sourcev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/original_src/v3"
 	inspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/tls_inspector/v3"
-	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
 
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/model/mesh"
@@ -80,19 +78,4 @@ const tlsProtocol = "tls"
 
 func (b *builder) tlsInspector() *listenerv3.ListenerFilter {
 	return b.listenerFilter("envoy.filters.listener.tls_inspector", &inspectorv3.TlsInspector{})
-}
-
-// h2cProtocol is the application protocol of a connection in which the inspector has found HTTP/2.
-const h2cProtocol = "h2c"
-
-func (b *builder) httpInspector() *listenerv3.ListenerFilter {
-	return b.listenerFilter("envoy.filters.listener.http_inspector", &httpinspectorv3.HttpInspector{})
-}
-
-func (b *builder) isPlaintext() *predicate {
-	return wire.Not(wire.Matches(b.MatcherExtension("transport", &inputv3.TransportProtocolInput{}), exact(tlsProtocol)))
-}
-
-func (b *builder) isH2C() *predicate {
-	return wire.AllOf(b.isPlaintext(), wire.Matches(b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), exact("'"+h2cProtocol+"'")))
 }

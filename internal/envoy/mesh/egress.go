@@ -12,6 +12,7 @@ import (
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
+	httpinspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/http_inspector/v3"
 	sniv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/sni_dynamic_forward_proxy/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
@@ -58,7 +59,7 @@ type egressListener struct {
 
 func (p Pod) egress(b *builder, role string) *listenerv3.Listener {
 	e, port, wait := egressListener{p, b, role}, uint32(mesh.EgressWebPort), webWait
-	inspectors := []*listenerv3.ListenerFilter{b.tlsInspector(), b.httpInspector()}
+	inspectors := []*listenerv3.ListenerFilter{b.tlsInspector(), b.listenerFilter("envoy.filters.listener.http_inspector", &httpinspectorv3.HttpInspector{})}
 	if role == egressOther {
 		port, wait = mesh.EgressPort, otherWait
 		for _, f := range inspectors {
@@ -114,15 +115,11 @@ func dialOriginalPort() *valuev3.FilterStateValue {
 	return wire.FilterState(dynamicPortKey, "", "%DOWNSTREAM_LOCAL_PORT%")
 }
 
-func (e egressListener) requests(name string, side hcm.Pod) *listenerv3.FilterChain {
-	manager, err := side.EgressFilter()
-	e.b.Check(err)
-	return &listenerv3.FilterChain{Name: name, Filters: []*listenerv3.Filter{e.setState(e.b, append(e.routeState(), dialOriginalPort())...), manager}}
-}
-
 func (e egressListener) chains() []*listenerv3.FilterChain {
+	manager, err := e.side(hcm.Allowed).EgressFilter()
+	e.b.Check(err)
 	chains := []*listenerv3.FilterChain{
-		e.requests(httpChain, e.side(hcm.Allowed)), e.requests(http2Chain, onlyHTTP2(e.side(hcm.Allowed))),
+		{Name: httpChain, Filters: []*listenerv3.Filter{e.setState(e.b, append(e.routeState(), dialOriginalPort())...), manager}},
 		e.stream(deniedChain, hcm.Denied, noCluster, hcm.EgressState("")),
 	}
 	if len(e.Egress.Audits) > 0 {
@@ -204,8 +201,7 @@ func (e egressListener) selectChain() *matchv3.Matcher {
 			byAddress = append(byAddress, b.rule(wire.AllOf(atPort, e.isTo(ranges...)), addressChain(d)))
 		}
 	}
-	byVersion := []*rule{b.rule(b.isH2C(), http2Chain), b.rule(e.isHTTP1(), httpChain)}
-	m := matcherList(slices.Concat(rules, byVersion, bySNI, []*rule{b.rule(e.hasSNI(wire.MatcherRegex(`\C+`)), deniedChain)}, byAddress)...)
+	m := matcherList(slices.Concat(rules, []*rule{b.rule(e.isHTTP(), httpChain)}, bySNI, []*rule{b.rule(e.hasSNI(wire.MatcherRegex(`\C+`)), deniedChain)}, byAddress)...)
 	m.OnNoMatch = b.UseChain(deniedChain)
 	return m
 }
@@ -229,14 +225,16 @@ func (e egressListener) hasSNI(m *matchv3.StringMatcher) *predicate {
 	return wire.Matches(e.b.MatcherExtension("sni", &inputv3.ServerNameInput{}), m)
 }
 
-// isHTTP1 excludes HTTP/1.0 at other ports than the web ports. The inspector also reports it for the commands of
+// isHTTP excludes HTTP/1.0 at other ports than the web ports. The inspector also reports it for the commands of
 // text protocols, such as "GET key" of Redis.
-func (e egressListener) isHTTP1() *predicate {
-	versions := `'http/1\.1'`
+func (e egressListener) isHTTP() *predicate {
+	versions := `'(http/1\.1|h2c)'`
 	if e.role == egressWeb {
-		versions = `'http/1\.[01]'`
+		versions = `'(http/1\.[01]|h2c)'`
 	}
-	return wire.AllOf(e.b.isPlaintext(), wire.Matches(e.b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), wire.MatcherRegex(versions)))
+	return wire.AllOf(
+		wire.Not(wire.Matches(e.b.MatcherExtension("transport", &inputv3.TransportProtocolInput{}), exact(tlsProtocol))),
+		wire.Matches(e.b.MatcherExtension("alpn", &inputv3.ApplicationProtocolInput{}), wire.MatcherRegex(versions)))
 }
 
 // isTo matches the original destination. It skips IPv6 ranges in a pod without IPv6, whose kernel may lack it.

@@ -21,7 +21,6 @@ import (
 // The names of the inbound filter chains. Selecting noChain, which does not exist, closes the connection.
 const (
 	httpChain   = "http"
-	http2Chain  = "http2" // see [hcm.Pod.HTTP2]
 	deniedChain = "denied"
 	relayChain  = "relay"
 	noChain     = "none"

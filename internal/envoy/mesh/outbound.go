@@ -29,15 +29,13 @@ func (p Pod) outbound(b *builder, role string) *listenerv3.Listener {
 		l.FilterChains = append(l.FilterChains, p.stream(b, role, podPrefix+"%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%",
 			wire.FilterState(serverNameKey, "", "%DOWNSTREAM_LOCAL_PORT%")))
 	case outboundHTTP:
-		// An HTTP client speaks first, so the inspectors can wait for it without a limit.
-		l.ListenerFilters, l.ListenerFiltersTimeout = append(l.ListenerFilters, b.tlsInspector(), b.httpInspector()), durationpb.New(0)
+		// An HTTP client speaks first, so the inspector can wait for it without a limit.
+		l.ListenerFilters, l.ListenerFiltersTimeout = append(l.ListenerFilters, b.tlsInspector()), durationpb.New(0)
 		l.PerConnectionBufferLimitBytes = wrapperspb.UInt32(hcm.MeshRetryBuffer)
 		tls := p.stream(b, outboundTCP, serviceCluster)
 		tls.FilterChainMatch = &listenerv3.FilterChainMatch{TransportProtocol: tlsProtocol}
-		source := wire.FilterState(mesh.SourceNamespaceKey, "envoy.string", p.Namespace)
-		http2 := p.asPod(b, httpManager(b, onlyHTTP2(p.side(false))), source)
-		http2.FilterChainMatch = &listenerv3.FilterChainMatch{ApplicationProtocols: []string{h2cProtocol}}
-		l.FilterChains = append(l.FilterChains, tls, p.asPod(b, httpManager(b, p.side(false)), source), http2)
+		l.FilterChains = append(l.FilterChains, tls,
+			p.asPod(b, httpManager(b, p.side(false)), wire.FilterState(mesh.SourceNamespaceKey, "envoy.string", p.Namespace)))
 	}
 	return l
 }

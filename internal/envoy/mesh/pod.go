@@ -208,11 +208,6 @@ func (p Pod) side(inbound bool) hcm.Pod {
 	}
 }
 
-func onlyHTTP2(side hcm.Pod) hcm.Pod {
-	side.HTTP2 = true
-	return side
-}
-
 func httpManager(b *builder, side hcm.Pod) *listenerv3.Filter {
 	filter, err := side.Filter()
 	b.Check(err)

@@ -74,16 +74,15 @@ func (p Pod) relay(b *builder) *listenerv3.Listener {
 	chain := func(name string, _ mesh.Grant, filters ...*listenerv3.Filter) *listenerv3.FilterChain {
 		return &listenerv3.FilterChain{Name: name, Filters: append([]*listenerv3.Filter{deliver}, filters...)}
 	}
-	http1 := chain(httpChain, mesh.Grant{}, httpManager(b, side))
-	http2 := chain(http2Chain, mesh.Grant{}, httpManager(b, onlyHTTP2(side)))
+	isTLS := wire.Matches(b.MatcherExtension("transport", &inputv3.TransportProtocolInput{}), exact(tlsProtocol))
 	return &listenerv3.Listener{
 		Name: p.listenerName(relay), StatPrefix: relay, TrafficDirection: corev3.TrafficDirection_INBOUND,
 		ListenerSpecifier:             &listenerv3.Listener_InternalListener{InternalListener: &listenerv3.Listener_InternalListenerConfig{}},
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(relayBuffer),
-		ListenerFilters:               []*listenerv3.ListenerFilter{b.originalDestination(), b.originalSource(), b.tlsInspector(), b.httpInspector()},
+		ListenerFilters:               []*listenerv3.ListenerFilter{b.originalDestination(), b.originalSource(), b.tlsInspector()},
 		ListenerFiltersTimeout:        durationpb.New(0),
-		FilterChains:                  append(p.tcpChains(b, side, chain), http1, http2),
-		FilterChainMatcher:            p.selectStream(b, []*rule{b.rule(b.isH2C(), http2Chain), b.rule(b.isPlaintext(), httpChain)}, relayedCall(b)),
+		FilterChains:                  append(p.tcpChains(b, side, chain), chain(httpChain, mesh.Grant{}, httpManager(b, side))),
+		FilterChainMatcher:            p.selectStream(b, []*rule{b.rule(wire.Not(isTLS), httpChain)}, relayedCall(b)),
 	}
 }
 

@@ -6,6 +6,8 @@ const (
 	LingerCluster = "aether-linger"
 	// LingerPath is the path of the request.
 	LingerPath = "/upload"
+	// LingerAwaitQuery delays the response to that request until the client has stopped sending.
+	LingerAwaitQuery = "await"
 	// LingerClientHeader holds the address and port of the connection's client.
 	LingerClientHeader = "aether-client"
 )

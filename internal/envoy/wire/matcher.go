@@ -57,11 +57,9 @@ func (p *Packer) HasHeader(name, header string, value *matchv3.StringMatcher) *P
 	return Matches(p.MatcherExtension(name, &inputv3.HttpRequestHeaderMatchInput{HeaderName: header}), value)
 }
 
-// HasResponseHeader is true if a response has a header with exactly that value. It postpones the decision until the
-// response starts.
-func (p *Packer) HasResponseHeader(header, value string) *Predicate {
-	input := p.MatcherExtension(header, &inputv3.HttpResponseHeaderMatchInput{HeaderName: header})
-	return Matches(input, &matchv3.StringMatcher{MatchPattern: &matchv3.StringMatcher_Exact{Exact: value}})
+// HasResponseHeader is like HasHeader for a response. It postpones the decision until the response starts.
+func (p *Packer) HasResponseHeader(header string, value *matchv3.StringMatcher) *Predicate {
+	return Matches(p.MatcherExtension(header, &inputv3.HttpResponseHeaderMatchInput{HeaderName: header}), value)
 }
 
 // Matches is true if an input has a matching value.

@@ -21,7 +21,7 @@ func (a *agent) setupHandover(ctx context.Context) (err error) {
 	c := a.c
 	a.handover, err = handover.Open(ctx, handover.Config{
 		Pod: c.PodName, Socket: c.CNISocket, StateFile: a.statePath("slot.json"), Timing: c.Termination,
-		Envoy: a.Admin, Reset: a.ResetConnections, Facts: a.handoverFacts, Down: a.down, Own: a.own, Log: c.Log,
+		Envoy: a.DrainingEnvoy(), Reset: a.ResetConnections, Facts: a.handoverFacts, Down: a.down, Own: a.own, Log: c.Log,
 		NoSuccessor: func(ctx context.Context) (string, error) { return a.controller.ReportTermination(ctx) },
 		DrainEnded:  func(ctx context.Context) (bool, error) { return a.controller.DrainEnded(ctx) },
 		Retire:      func(reason string) { a.reconciler.Retire(reason) },

@@ -60,15 +60,14 @@ func New(c Config) (*Core, error) {
 	p.LiveStats, p.CallLog = livestats.New(p.Admin, c.Log), calllog.New(p.Admin)
 	p.Taps = requesttap.New(requesttap.Config{Envoy: p.Admin, Losses: p.CallLog.Losses, Log: c.Log})
 	p.CallLog.SubscribeTap(p.Taps.Record)
-	p.Linger = linger.New(linger.Config{AdminSocket: c.AdminSocket, Log: c.Log})
+	p.Linger = linger.New(linger.Config{AdminSocket: c.AdminSocket, Mesh: c.Mesh, Log: c.Log})
 	config := xds.Config{
 		Socket: c.XDSSocket, AdminSocket: c.AdminSocket, StateDir: c.LastGoodDir, DualStack: c.DualStack, LimitBuffers: !c.Mesh,
-		CompressState: c.Mesh,
+		CompressState: c.Mesh, OnListeners: p.Linger.ExpectDrain,
 		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Register: p.CallLog.Register, Log: c.Log, Registerer: c.Metrics,
 	}
-	if !c.Mesh {
-		config.MemoryLimit = c.MemoryLimit        // in the mesh, a new filter chain can be a new restriction, which must not wait
-		config.OnListeners = p.Linger.ExpectDrain // in the mesh, HTTP/2 clients close first
+	if !c.Mesh { // in the mesh, a new filter chain can be a new restriction, which must not wait
+		config.MemoryLimit = c.MemoryLimit
 	}
 	var err error
 	p.XDS, err = xds.New(config)

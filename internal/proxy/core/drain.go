@@ -14,6 +14,30 @@ import (
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
 
+// DrainingEnvoy is the Envoy of a pod that terminates. It implements drain.Envoy.
+type DrainingEnvoy struct {
+	*envoyadmin.Client
+	core *Core
+}
+
+// DrainingEnvoy returns the Envoy for a drain.
+func (p *Core) DrainingEnvoy() DrainingEnvoy { return DrainingEnvoy{p.Admin, p} }
+
+// Connections returns the number of open connections. Without any, it counts the closed ones that still need the pod:
+// those that linger in an agent, and those whose last bytes are in the kernel of a proxy's pod.
+// Each call extends the drain that the lingering close expects.
+func (e DrainingEnvoy) Connections(ctx context.Context) (int, error) {
+	e.core.Linger.ExpectDrain()
+	open, err := e.Client.Connections(ctx)
+	switch {
+	case err != nil || open > 0:
+		return open, err
+	case e.core.c.Mesh:
+		return e.core.Linger.Pending(), nil
+	}
+	return envoyadmin.Undelivered(e.core.XDS.Observed().BoundPorts)
+}
+
 // ResetConnections gives an error to both ends of the connections that are open at the end of a drain.
 func (p *Core) ResetConnections(ctx context.Context) {
 	sockets := envoyadmin.NewSocketClient(bootstrap.ShedSocket(p.c.AdminSocket))

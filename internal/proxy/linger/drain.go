@@ -33,7 +33,7 @@ type drainState struct {
 	ports []uint16 // all on which Envoy has listened, because a removed listener drains too
 }
 
-// ExpectDrain announces that a Gateway's Envoy may drain its client connections, including those that it accepts in
+// ExpectDrain announces that Envoy may drain its client connections, including those that it accepts in
 // the next seconds. It does not block.
 func (c *Closer) ExpectDrain() {
 	c.draining.mu.Lock()
@@ -71,16 +71,25 @@ func (c *Closer) holdDraining(ctx context.Context) (again time.Time) {
 	return d.next
 }
 
-func (c *Closer) holdAccepted(ctx context.Context) error {
+// httpPorts returns the ports that may have HTTP connections.
+func (c *Closer) httpPorts(ctx context.Context) ([]uint16, error) {
+	if c.c.Mesh {
+		return meshPorts(), nil
+	}
 	d := &c.draining
 	list, err := c.envoy.List(ctx)
-	if err != nil {
-		return err
-	}
 	d.ports = append(d.ports, list.Ports...)
 	slices.Sort(d.ports)
 	d.ports = slices.Compact(d.ports)
-	sockets, err := c.envoy.Accepted(ctx, d.ports)
+	return d.ports, err
+}
+
+func (c *Closer) holdAccepted(ctx context.Context) error {
+	ports, err := c.httpPorts(ctx)
+	if err != nil {
+		return err
+	}
+	sockets, err := c.envoy.Accepted(ctx, ports)
 	if err != nil || len(sockets) == 0 {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -27,6 +28,7 @@ import (
 // Config configures a Closer. All fields are required.
 type Config struct {
 	AdminSocket string // Envoy's; the Closer's own sockets are next to it
+	Mesh        bool   // Envoy belongs to a node agent
 	Log         *slog.Logger
 }
 
@@ -38,6 +40,8 @@ type Closer struct {
 	held     *table
 	uploads  chan upload // from the HTTP handlers to holdUploads, unbuffered
 	draining drainState
+	seen     map[uint64]bool // the cookies of the last search; only holdOld uses it
+	pending  atomic.Int64    // the sockets in their lingering close
 	warning  rate.Sometimes
 }
 
@@ -64,8 +68,14 @@ func (c *Closer) Run(ctx context.Context) error {
 	g.Go(func() error { return c.holdUploads(ctx) })
 	g.Go(func() error { return run.Loop(ctx, c.draining.begun, c.holdDraining) })
 	g.Go(func() error { return c.watch(ctx) })
+	if c.c.Mesh {
+		g.Go(func() error { return run.Loop(ctx, nil, c.holdOld) })
+	}
 	return g.Wait()
 }
+
+// Pending returns the number of sockets that the Closer keeps open.
+func (c *Closer) Pending() int { return len(c.held.attached()) + int(c.pending.Load()) }
 
 // receive stores the duplicates that Envoy sends. It returns when to try again after a failure.
 func (c *Closer) receive(ctx context.Context) time.Time {

@@ -51,6 +51,11 @@ func (d descriptor) isHalfClosed() bool {
 	return err != nil || info.State != unix.BPF_TCP_ESTABLISHED
 }
 
+func (d descriptor) hasReceived(period time.Duration) bool {
+	info, err := unix.GetsockoptTCPInfo(int(d), unix.IPPROTO_TCP, unix.TCP_INFO)
+	return err == nil && int64(info.Last_data_recv) < period.Milliseconds()
+}
+
 func (d descriptor) isDelivered() bool {
 	queued, err := unix.IoctlGetInt(int(d), unix.SIOCOUTQ)
 	return err != nil || queued == 0

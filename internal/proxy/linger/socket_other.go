@@ -5,6 +5,7 @@ package linger
 import (
 	"context"
 	"errors"
+	"time"
 )
 
 // Envoy shares its sockets only on Linux, so no descriptor exists elsewhere.
@@ -12,9 +13,10 @@ type descriptor int
 
 const noDescriptor descriptor = -1
 
-func (descriptor) close()                       {}
-func (descriptor) cookie() uint64               { return 0 }
-func (descriptor) linger(context.Context, bool) {}
+func (descriptor) close()                         {}
+func (descriptor) cookie() uint64                 { return 0 }
+func (descriptor) hasReceived(time.Duration) bool { return false }
+func (descriptor) linger(context.Context, bool)   {}
 
 func receiveSockets(context.Context, string, func(descriptor)) error { return errors.ErrUnsupported }
 

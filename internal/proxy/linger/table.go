@@ -97,6 +97,14 @@ func (t *table) attached() (sockets []envoyadmin.Socket) {
 	return sockets
 }
 
+// hasReceived reports whether a socket is held, and has received data within a period.
+func (t *table) hasReceived(cookie uint64, period time.Duration) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e := t.entries[cookie]
+	return e != nil && e.duplicate.hasReceived(period)
+}
+
 // take removes a socket that attached has returned. The caller must close its duplicate.
 func (t *table) take(cookie uint64) *entry {
 	t.mu.Lock()

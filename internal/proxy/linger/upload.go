@@ -4,10 +4,12 @@ import (
 	"context"
 	"net/http"
 	"net/netip"
+	"slices"
 	"time"
 
 	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/process/run"
+	"aether.io/aether/internal/proxy/envoyadmin"
 )
 
 const (
@@ -15,16 +17,19 @@ const (
 	// if the rest of the upload arrives in time.
 	uploadHold = time.Minute
 
+	// silence is the time without input after which an upload counts as ended. It outlasts a retransmission.
+	silence = 300 * time.Millisecond
+
 	// A search visits all of Envoy's descriptors. The pause after it keeps a flood of early responses from
 	// occupying a worker, because they share the next search.
 	pauseFactor = 4
 	maxPause    = 100 * time.Millisecond
 )
 
-// upload is a request whose response waits in Envoy until done is closed.
+// upload is a request whose response waits in Envoy until its sockets are held.
 type upload struct {
 	client netip.AddrPort
-	done   chan struct{}
+	held   chan []envoyadmin.Socket // those of the whole batch; capacity 1
 }
 
 func (c *Closer) serveUpload(w http.ResponseWriter, r *http.Request) {
@@ -33,11 +38,26 @@ func (c *Closer) serveUpload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	u := upload{client, make(chan struct{})}
+	u := upload{client, make(chan []envoyadmin.Socket, 1)}
 	select {
 	case c.uploads <- u:
-		<-u.done
 	case <-r.Context().Done():
+		return
+	}
+	sockets := <-u.held
+	i := slices.IndexFunc(sockets, func(s envoyadmin.Socket) bool { return s.Peer == client })
+	if i >= 0 && r.URL.RawQuery == wire.LingerAwaitQuery {
+		c.awaitSilence(r.Context(), sockets[i].Cookie)
+	}
+}
+
+// awaitSilence returns when a held socket has stopped receiving, or when ctx is done. Envoy's timeout bounds that.
+func (c *Closer) awaitSilence(ctx context.Context, cookie uint64) {
+	for {
+		err := run.Sleep(ctx, silence)
+		if err != nil || !c.held.hasReceived(cookie, silence) {
+			return
+		}
 	}
 }
 
@@ -50,9 +70,9 @@ func (c *Closer) holdUploads(ctx context.Context) error {
 		case first := <-c.uploads:
 			began := time.Now()
 			batch := c.withWaiting(first)
-			err := c.holdBatch(ctx, batch)
+			sockets, err := c.holdBatch(ctx, batch)
 			for _, u := range batch {
-				close(u.done)
+				u.held <- sockets
 			}
 			c.report(ctx, err)
 			_ = run.Sleep(ctx, min(pauseFactor*time.Since(began), maxPause)) // the loop checks ctx
@@ -72,14 +92,14 @@ func (c *Closer) withWaiting(first upload) []upload {
 	}
 }
 
-func (c *Closer) holdBatch(ctx context.Context, batch []upload) error {
+func (c *Closer) holdBatch(ctx context.Context, batch []upload) ([]envoyadmin.Socket, error) {
 	var clients []netip.AddrPort
 	for _, u := range batch {
 		clients = append(clients, u.client)
 	}
 	sockets, err := c.envoy.Connected(ctx, clients)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.hold(ctx, sockets, terms{until: time.Now().Add(uploadHold), upload: true})
+	return sockets, c.hold(ctx, sockets, terms{until: time.Now().Add(uploadHold), upload: true})
 }

@@ -15,7 +15,7 @@ import (
 const (
 	// A client sees the close of a held socket only after the next check. Checks of many sockets are rarer, so that
 	// they take a small part of a worker's time.
-	minInterval    = 100 * time.Millisecond
+	minInterval    = 200 * time.Millisecond
 	maxInterval    = 500 * time.Millisecond
 	socketInterval = 50 * time.Microsecond
 
@@ -33,13 +33,16 @@ func (c *Closer) watch(ctx context.Context) error {
 			return next
 		}
 		for _, cookie := range c.closed(ctx) {
+			c.pending.Add(1)
 			e := c.held.take(cookie)
 			started := lingering.TryGo(func() error {
+				defer c.pending.Add(-1)
 				e.duplicate.linger(ctx, e.upload)
 				return nil
 			})
 			if !started {
 				e.duplicate.close()
+				c.pending.Add(-1)
 				c.report(ctx, fmt.Errorf("%d connections are already closing", maxLingering))
 			}
 		}

@@ -193,6 +193,7 @@ func messageBehaviors() []behavior {
 		{name: "more headers than a Gateway sends", direct: `"GET /"`, run: asks("GET /", strings.Repeat("Cookie: a=1\r\n", 600))},
 		{name: "an unnormalized path", direct: `"GET //a/../%2f;b"`, run: asks("GET //a/../%2f;b")},
 		{name: "a long URL", direct: "client reads 60005 bytes", run: asks("GET /" + strings.Repeat("x", 60000))},
+		{name: "a URL near the limit", direct: "client reads 200005 bytes", run: asks("GET /" + strings.Repeat("x", 200000))},
 		{name: "unescaped UTF-8", direct: "Zoë", parsed: "status 400", run: asks("GET /?name=Zoë")},
 		{name: "OPTIONS *", direct: `"OPTIONS *"`, parsed: "status 404", run: asks("OPTIONS *")},
 		{name: "an absolute URL", direct: `"GET http://app/a"`, parsed: `"GET /a"`, run: asks("GET http://app/a")},

@@ -22,7 +22,8 @@ var accepted = []struct {
 	applies func(result) bool
 }{
 	{"a cut looks like the end of a body that a close delimits", []difference{silentResponse}, func(r result) bool {
-		fromBackend := r.Response.Framing == exchange.UntilClose && r.route.Backend == testbed.HTTP1
+		backendHasHTTP1 := r.route.Backend == testbed.HTTP1 || r.http1() && !r.route.Path.HasGateway() // the mesh keeps the version
+		fromBackend := r.Response.Framing == exchange.UntilClose && backendHasHTTP1
 		toClient := r.protocol == exchange.BlockingHTTP10 && (r.Response.Framing != exchange.Length || r.route.Policy == testbed.Processing)
 		cut := r.Ending == exchange.ServerAborts || r.Ending == exchange.ServerDies || r.Ending == exchange.ClientHalfCloses
 		return r.route.Path.ParsesHTTP() && (fromBackend && r.Ending == exchange.ServerAborts || toClient && cut)
@@ -35,6 +36,10 @@ var accepted = []struct {
 	}},
 	{"a WebSocket client that disconnects first loses its last messages", []difference{cutRequest}, func(r result) bool {
 		return r.route.Path.ParsesHTTP() && r.protocol == exchange.WebSocket && r.Order != exchange.InTurn
+	}},
+	{"an early answer at a pod's address can collide with a slow upload", []difference{noResponse, cutResponse}, func(r result) bool {
+		slow := r.Request.Write != exchange.Pace{} || r.Response.Write != exchange.Pace{} || r.route.ClientLink != r.route.BackendLink
+		return r.route.Path == testbed.MeshPodIP && r.http1() && r.earlyAnswer() && slow
 	}},
 	{"a gRPC response that ends before its request is reset", []difference{noResponse, cutResponse}, func(r result) bool {
 		return r.route.Path.ParsesHTTP() && r.Ending == exchange.ClientStaysOpen && status.Code(r.through.Response.Err) == codes.Internal

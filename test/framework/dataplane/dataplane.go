@@ -77,12 +77,10 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	p.Client = envoyadmin.New(p.AdminSocket())
 	p.CallLog = calllog.New(p.Client)
 	log := slog.New(slog.NewTextHandler(cmp.Or(c.Log, io.Discard), nil))
-	closer := linger.New(linger.Config{AdminSocket: p.AdminSocket(), Log: log})
-	config := xds.Config{Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack, Register: p.CallLog.Register}
-	if !c.Mesh {
-		config.OnListeners = closer.ExpectDrain
-	}
-	server, err := xds.New(config)
+	closer := linger.New(linger.Config{AdminSocket: p.AdminSocket(), Mesh: c.Mesh, Log: log})
+	server, err := xds.New(xds.Config{
+		Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack, Register: p.CallLog.Register, OnListeners: closer.ExpectDrain,
+	})
 	if err != nil {
 		return fmt.Errorf("create the xDS server: %w", err)
 	}
