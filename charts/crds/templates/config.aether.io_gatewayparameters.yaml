@@ -124,14 +124,15 @@ spec:
                     description: HTTP/2 flow control for data that backends send.
                     properties:
                       connectionWindowKiB:
-                        description: Window of each connection, in KiB. Default 16384.
+                        description: Window of each connection, in KiB. Default 16384,
+                          or 131072 for backends if streamWindowKiB is not set either.
                         format: int32
                         maximum: 262144
                         minimum: 64
                         type: integer
                       streamWindowKiB:
-                        description: Window of each stream, in KiB. Default 1024 for
-                          clients and 128 for backends.
+                        description: Window of each stream, in KiB. Default 1024,
+                          or 128 for backends if connectionWindowKiB is set.
                         format: int32
                         maximum: 65536
                         minimum: 64
@@ -157,9 +158,9 @@ spec:
                     type: object
                   receiveBufferKiB:
                     description: |-
-                      Kernel memory for the unread data of each HTTP/1.1 or TCP backend connection, in KiB. A slow download holds this
+                      Fixed kernel memory for the unread data of each HTTP/1.1 or TCP backend connection, in KiB. A slow download holds this
                       much, and a fast one gets at most this much per round trip to the backend. Linux allows up to twice the node's
-                      net.core.rmem_max, which is often 416 KiB in all. For distant backends, use 0, which lets Linux choose. Default 320.
+                      net.core.rmem_max, which is often 416 KiB in all. Default 0, which lets the buffer grow while memory is free.
                     format: int32
                     maximum: 65536
                     minimum: 0
@@ -240,14 +241,15 @@ spec:
                     description: HTTP/2 flow control for data that clients send.
                     properties:
                       connectionWindowKiB:
-                        description: Window of each connection, in KiB. Default 16384.
+                        description: Window of each connection, in KiB. Default 16384,
+                          or 131072 for backends if streamWindowKiB is not set either.
                         format: int32
                         maximum: 262144
                         minimum: 64
                         type: integer
                       streamWindowKiB:
-                        description: Window of each stream, in KiB. Default 1024 for
-                          clients and 128 for backends.
+                        description: Window of each stream, in KiB. Default 1024,
+                          or 128 for backends if connectionWindowKiB is set.
                         format: int32
                         maximum: 65536
                         minimum: 64

@@ -342,6 +342,7 @@ filter_chains:
       common_http_protocol_options:
         headers_with_underscores_action: DROP_HEADER
         max_headers_count: 500
+      delayed_close_timeout: 0s
       early_header_mutation_extensions:
       - name: envoy.http.early_header_mutation.header_mutation
         typed_config:
@@ -376,6 +377,62 @@ filter_chains:
                   ? re.extract(request.headers[''x-forwarded-for''], r''^(?:(\C*)(?:(\.\d+):\d+|\[([\w:.]+)\](?::\d+)?|(\w):\d{5}))?(\C*)$'',
                   r''\1\2\3\4\5'') : ''''))%'
       http_filters:
+      - name: aether.linger
+        typed_config:
+          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+          matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: create
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+                      filter_chain:
+                        typed_config:
+                        - name: aether.linger
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+                            default_source_code:
+                              inline_string: |
+                                function envoy_on_response(handle)
+                                  local headers, info = handle:headers(), handle:streamInfo()
+                                  local status = tonumber(headers:get(":status"))
+                                  local method, details, length = headers:get("proxy-connection"):match("^([^;]*);(.*);(.*)")
+                                  if status == 101 or method == "CONNECT" or details:find("^http") or info:protocol() == "HTTP/2" then
+                                    return
+                                  end
+                                  local path, client = "/upload", info:downstreamDirectRemoteAddress()
+                                  if client:find("^envoy:") then
+                                    client = info:downstreamRemoteAddress()
+                                    local is_large = (tonumber(length) or math.huge) > 4096
+                                    if is_large and (status >= 300 or headers:get("content-length")) then
+                                      path = path .. "?await"
+                                    end
+                                  end
+                                  local call = {[":method"] = "POST", [":authority"] = "aether", [":path"] = path, ["aether-client"] = client}
+                                  pcall(handle.httpCall, handle, "aether-linger", call, nil, {timeout_ms = 5000, trace_sampled = false})
+                                end
+                            shared_vm_id: aether.linger
+                        - name: aether.linger.describe
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
+                            mutations:
+                              response_mutations:
+                              - append:
+                                  append_action: OVERWRITE_IF_EXISTS_OR_ADD
+                                  header:
+                                    key: proxy-connection
+                                    value: '%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%'
+                predicate:
+                  single_predicate:
+                    input:
+                      name: proxy-connection
+                      typed_config:
+                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
+                        header_name: proxy-connection
+                    value_match:
+                      exact: ;
       - name: aether.guard
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -540,6 +597,12 @@ filter_chains:
             - remove: trailer
             - remove: transfer-encoding
             - remove: upgrade
+            response_mutations:
+            - append:
+                append_action: OVERWRITE_IF_EXISTS_OR_ADD
+                header:
+                  key: proxy-connection
+                  value: '%REQUEST_DURATION%;'
       - disabled: true
         name: envoy.filters.http.cors
         typed_config:
@@ -633,18 +696,41 @@ filter_chains:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
       - name: aether.failure
         typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-          response_rules:
-          - header: x-aether-retriable
-            on_header_present:
-              key: reason
-              metadata_namespace: aether.failure
-              value: '- unreported'
-          - header: x-aether-failure
-            on_header_present:
-              key: reason
-              metadata_namespace: aether.failure
-            remove: true
+          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+          matcher:
+            matcher_list:
+              matchers:
+              - on_match:
+                  action:
+                    name: create
+                    typed_config:
+                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+                      filter_chain:
+                        typed_config:
+                        - name: aether.failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                            response_rules:
+                            - header: x-aether-retriable
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                                value: '- unreported'
+                              remove: true
+                            - header: x-aether-failure
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                              remove: true
+                predicate:
+                  single_predicate:
+                    input:
+                      name: x-aether-failure
+                      typed_config:
+                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
+                        header_name: x-aether-failure
+                    value_match:
+                      contains: ' '
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -798,7 +884,7 @@ filter_chains:
       server_header_transformation: PASS_THROUGH
       skip_xff_append: true
       stat_prefix: shop/web/80
-      stream_flush_timeout: 300s
+      stream_flush_timeout: 86400s
       upgrade_configs:
       - upgrade_type: websocket
       use_remote_address: true

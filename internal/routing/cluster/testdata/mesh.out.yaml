@@ -32,7 +32,7 @@ outlierDetection:
   maxEjectionPercent: 100
   maxEjectionTime: 30s
   splitExternalLocalOriginErrors: true
-perConnectionBufferLimitBytes: 32768
+perConnectionBufferLimitBytes: 131072
 transportSocketMatches:
 - match:
     mesh: true
@@ -118,9 +118,6 @@ upstreamBindConfig:
   - intValue: "65536"
     level: "6"
     name: "25"
-  - intValue: "163840"
-    level: "1"
-    name: "8"
   - intValue: "90000"
     level: "6"
     name: "18"
@@ -164,7 +161,7 @@ outlierDetection:
   maxEjectionPercent: 100
   maxEjectionTime: 30s
   splitExternalLocalOriginErrors: true
-perConnectionBufferLimitBytes: 32768
+perConnectionBufferLimitBytes: 131072
 transportSocketMatches:
 - match:
     mesh: true
@@ -253,9 +250,6 @@ upstreamBindConfig:
   - intValue: "65536"
     level: "6"
     name: "25"
-  - intValue: "163840"
-    level: "1"
-    name: "8"
   - intValue: "90000"
     level: "6"
     name: "18"
