@@ -55,8 +55,6 @@ const (
 	maxUpstreamRequests    = 65536
 
 	bufferLimit = 32 << 10 // bytes a connection buffers before it stops reading
-	// backendBufferLimit also bounds each read from a backend. Smaller reads cost CPU time in large downloads.
-	backendBufferLimit = 128 << 10
 
 	// endpointWait limits how long a cluster waits for its endpoints. While it waits, it delays both
 	// Envoy's startup and the acceptance of the xDS response that contained it.
@@ -122,7 +120,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 			ServiceName: c.Peers.EndpointsName(c.Name),
 		},
 		ConnectTimeout:                c.Pool.connectTimeout(c.TLS != nil || c.Unverified || c.Peers.exist()),
-		PerConnectionBufferLimitBytes: wrapperspb.UInt32(backendBufferLimit),
+		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
 		LbPolicy:                      clusterv3.Cluster_LEAST_REQUEST,
 		CircuitBreakers: &clusterv3.CircuitBreakers{Thresholds: []*clusterv3.CircuitBreakers_Thresholds{{
 			MaxConnections:     wrapperspb.UInt32(maxUpstreamConnections),

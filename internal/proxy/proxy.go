@@ -108,7 +108,7 @@ func (p *proxy) setupShedding() ([]run.Part, error) {
 	}
 	shedder, err := shed.New(shed.Config{
 		Limits: bootstrap.Config{MemoryLimit: c.MemoryLimit}.Limits(), Socket: bootstrap.ShedSocket(c.AdminSocket),
-		Heap: p.Admin.Heap, SetRuntime: p.Admin.SetRuntime, Log: c.Log, Registerer: c.Metrics,
+		Heap: p.Admin.Heap, SetRuntime: p.Admin.SetRuntime, Yield: p.Linger.Yield, Log: c.Log, Registerer: c.Metrics,
 	})
 	if err != nil {
 		return nil, err

@@ -32,7 +32,7 @@ outlier_detection:
   max_ejection_percent: 100
   max_ejection_time: 30s
   split_external_local_origin_errors: true
-per_connection_buffer_limit_bytes: 131072
+per_connection_buffer_limit_bytes: 32768
 transport_socket:
   name: envoy.transport_sockets.tls
   typed_config:

@@ -47,7 +47,7 @@ func (a *agent) setupBudget() error {
 			Memory: l.Memory, Heap: l.Heap, Connections: l.Connections, Sockets: files * socketPercent / 100, ShareFactor: shareFactor,
 		},
 		Pods: a.reconciler.Served, Heap: a.Admin.Heap, Warn: a.warnings.Warn, Log: a.c.Log, Registerer: a.c.Metrics,
-		Socket: bootstrap.ShedSocket(a.c.AdminSocket),
+		Socket: bootstrap.ShedSocket(a.c.AdminSocket), Yield: a.Linger.Yield,
 	})
 	return err
 }

@@ -43,6 +43,9 @@ type Closer struct {
 	seen     map[uint64]bool // the cookies of the last search; only holdOld uses it
 	pending  atomic.Int64    // the sockets in their lingering close
 	warning  rate.Sometimes
+
+	yieldedAt atomic.Pointer[time.Time]
+	yielded   run.Broadcast
 }
 
 // New returns a Closer. Call Run to start it.

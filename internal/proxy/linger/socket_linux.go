@@ -56,6 +56,11 @@ func (d descriptor) hasReceived(period time.Duration) bool {
 	return err == nil && int64(info.Last_data_recv) < period.Milliseconds()
 }
 
+func (d descriptor) hasBacklog() bool {
+	unread, err := unix.IoctlGetInt(int(d), unix.SIOCINQ)
+	return err == nil && unread > maxControlBytes
+}
+
 func (d descriptor) isDelivered() bool {
 	queued, err := unix.IoctlGetInt(int(d), unix.SIOCOUTQ)
 	return err != nil || queued == 0

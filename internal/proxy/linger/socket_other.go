@@ -16,6 +16,7 @@ const noDescriptor descriptor = -1
 func (descriptor) close()                         {}
 func (descriptor) cookie() uint64                 { return 0 }
 func (descriptor) hasReceived(time.Duration) bool { return false }
+func (descriptor) hasBacklog() bool               { return false }
 func (descriptor) linger(context.Context, bool)   {}
 
 func receiveSockets(context.Context, string, func(descriptor)) error { return errors.ErrUnsupported }

@@ -72,12 +72,12 @@ func (t *table) attach(d descriptor) {
 	e.duplicate = d
 }
 
-// expire releases the sockets whose time has passed, and returns the number of the others.
-func (t *table) expire(now time.Time) int {
+// release closes the duplicates of the selected sockets, and returns the number of the others.
+func (t *table) release(selects func(*entry) bool) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for cookie, e := range t.entries {
-		if now.After(e.until) {
+		if selects(e) {
 			e.duplicate.close()
 			delete(t.entries, cookie)
 		}
@@ -114,11 +114,4 @@ func (t *table) take(cookie uint64) *entry {
 	return e
 }
 
-func (t *table) clear() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, e := range t.entries {
-		e.duplicate.close()
-	}
-	clear(t.entries)
-}
+func (t *table) clear() { t.release(func(*entry) bool { return true }) }

@@ -38,6 +38,9 @@ func (c *Closer) serveUpload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	if c.isYielding() {
+		return
+	}
 	u := upload{client, make(chan []envoyadmin.Socket, 1)}
 	select {
 	case c.uploads <- u:

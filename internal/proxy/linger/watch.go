@@ -29,6 +29,9 @@ func (c *Closer) watch(ctx context.Context) error {
 	lingering.SetLimit(maxLingering)
 	var next time.Time
 	err := run.Loop(ctx, c.held.added, func(ctx context.Context) time.Time {
+		if c.isYielding() {
+			c.held.release(func(e *entry) bool { return e.upload || e.duplicate.hasBacklog() })
+		}
 		if time.Now().Before(next) {
 			return next
 		}
@@ -37,7 +40,7 @@ func (c *Closer) watch(ctx context.Context) error {
 			e := c.held.take(cookie)
 			started := lingering.TryGo(func() error {
 				defer c.pending.Add(-1)
-				e.duplicate.linger(ctx, e.upload)
+				c.finish(ctx, e)
 				return nil
 			})
 			if !started {
@@ -46,7 +49,7 @@ func (c *Closer) watch(ctx context.Context) error {
 				c.report(ctx, fmt.Errorf("%d connections are already closing", maxLingering))
 			}
 		}
-		count := c.held.expire(time.Now())
+		count := c.held.release(func(e *entry) bool { return time.Now().After(e.until) })
 		if count == 0 {
 			return time.Time{}
 		}

@@ -31,6 +31,7 @@ type Config struct {
 	Socket     string                                                       // see bootstrap.ShedSocket
 	Heap       func(context.Context) (allocated, resident int64, err error) // in bytes
 	SetRuntime func(ctx context.Context, key, value string) error           // see envoyadmin.Client
+	Yield      func()                                                       // see linger.Closer
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
 }
@@ -40,6 +41,7 @@ type Shedder struct {
 	limits  pressure.Limits
 	envoy   envoyadmin.SocketClient
 	monitor *pressure.Monitor
+	yield   func()
 	log     *slog.Logger
 	closed  prometheus.Counter
 
@@ -53,7 +55,7 @@ type Shedder struct {
 func New(c Config) (*Shedder, error) {
 	s := &Shedder{
 		limits: pressure.Limits{Memory: c.Limits.Memory, Heap: c.Limits.Heap, ShareFactor: shareFactor},
-		envoy:  envoyadmin.NewSocketClient(c.Socket), log: c.Log, streams: streamResets{setRuntime: c.SetRuntime},
+		envoy:  envoyadmin.NewSocketClient(c.Socket), yield: c.Yield, log: c.Log, streams: streamResets{setRuntime: c.SetRuntime},
 		closed: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "aether_proxy_shed_connections_total", Help: "Connections that the proxy closed to keep Envoy within its memory limit.",
 		}),
@@ -89,6 +91,9 @@ func (s *Shedder) relieve(ctx context.Context, u pressure.Usage) (pressure.Usage
 	u.Heaviest = total(candidates, u.Heap)
 
 	chosen, remaining := choose(candidates, s.limits.Excess(u).Memory, s.streams.areTooSlow(s.limits, u))
+	if len(chosen) > 0 {
+		s.yield()
+	}
 	closed, err := s.envoy.Abort(ctx, chosen)
 	s.closed.Add(float64(closed))
 	streamErr := s.streams.free(ctx, u.Heap, remaining)

@@ -9,7 +9,7 @@ import (
 // Sizes in bytes.
 const (
 	socketHeap  = 24 << 10  // the approximate heap of any socket
-	blockedHeap = 192 << 10 // the further heap of a transfer that waits for its receiver
+	blockedHeap = 128 << 10 // the further heap of a transfer that waits for its receiver
 	minWeight   = 32 << 10  // a lighter connection is never closed
 )
 

@@ -44,6 +44,7 @@ type Config struct {
 	Pods       func() []Pod
 	Heap       func(context.Context) (allocated, resident int64, err error) // in bytes
 	Warn       func(pod warning.Pod, reason, message string)                // must not block
+	Yield      func()                                                       // see linger.Closer
 	Log        *slog.Logger
 	Registerer prometheus.Registerer
 }
@@ -89,6 +90,9 @@ func (e *Enforcer) relieve(ctx context.Context, u pressure.Usage) (pressure.Usag
 	e.uploads = e.uploads.estimate(sockets, u.Heap)
 	u = measure(u.Heap, u.Cached, sockets)
 	exceeded, chosen := decide(e.c.Limits.Excess(u), sockets)
+	if len(chosen) > 0 {
+		e.c.Yield()
+	}
 	shedErr := e.shed(ctx, exceeded, chosen)
 	return u, errors.Join(listErr, shedErr)
 }

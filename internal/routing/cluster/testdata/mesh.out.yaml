@@ -32,7 +32,7 @@ outlierDetection:
   maxEjectionPercent: 100
   maxEjectionTime: 30s
   splitExternalLocalOriginErrors: true
-perConnectionBufferLimitBytes: 131072
+perConnectionBufferLimitBytes: 32768
 transportSocketMatches:
 - match:
     mesh: true
@@ -161,7 +161,7 @@ outlierDetection:
   maxEjectionPercent: 100
   maxEjectionTime: 30s
   splitExternalLocalOriginErrors: true
-perConnectionBufferLimitBytes: 131072
+perConnectionBufferLimitBytes: 32768
 transportSocketMatches:
 - match:
     mesh: true
