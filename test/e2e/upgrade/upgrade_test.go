@@ -21,9 +21,9 @@ type feature interface {
 func TestUpgradeFromTheLatestReleaseLosesNoRequest(t *testing.T) {
 	s := newScenario(t, build.LatestRelease(), ingressValues)
 	features := s.createIngressReleaseFeatures()
-	features = append(features, s.gateways.createProtectedRoutes())
-	features = append(features, s.mesh.createExclusions())
-	s.upgradeWith(features)
+	protected := s.gateways.createProtectedRoutes()
+	exclusions := s.mesh.createExclusions()
+	s.upgradeWith(append(features, protected, exclusions))
 }
 
 // createIngressReleaseFeatures creates the features of 0.3.0. The scenario needs ingressValues.

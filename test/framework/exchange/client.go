@@ -98,7 +98,8 @@ func (c *Client) connect(ctx context.Context, alpn ...string) (net.Conn, error) 
 	config.NextProtos = alpn
 	config.CurvePreferences = []tls.CurveID{tls.X25519} // the default takes more CPU time
 	secure := tls.Client(conn, config)
-	return secure, secure.HandshakeContext(ctx)
+	err = secure.HandshakeContext(ctx)
+	return secure, err
 }
 
 // interrupt closes a connection without a TLS alert. It sends a reset, except for ServerDies.

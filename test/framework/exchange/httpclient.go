@@ -126,8 +126,10 @@ func (c *Client) dialQUIC(ctx context.Context, _ string, secure *tls.Config, con
 // connectedUDP lets quic-go use a connected socket.
 type connectedUDP struct{ net.Conn }
 
-func (c connectedUDP) SetReadBuffer(n int) error                 { return c.Conn.(*net.UDPConn).SetReadBuffer(n) }
-func (c connectedUDP) SetWriteBuffer(n int) error                { return c.Conn.(*net.UDPConn).SetWriteBuffer(n) }
+func (c connectedUDP) SetReadBuffer(n int) error { return c.Conn.(*net.UDPConn).SetReadBuffer(n) }
+
+func (c connectedUDP) SetWriteBuffer(n int) error { return c.Conn.(*net.UDPConn).SetWriteBuffer(n) }
+
 func (c connectedUDP) WriteTo(p []byte, _ net.Addr) (int, error) { return c.Write(p) }
 
 func (c connectedUDP) ReadFrom(p []byte) (int, net.Addr, error) {
