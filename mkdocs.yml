@@ -138,6 +138,7 @@ nav:
           - reference/linkerd.md
           - reference/http.md
           - reference/http3.md
+          - reference/transfers.md
           - reference/backends.md
           - reference/sessions.md
           - reference/equivalents.md
