@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/internal/discovery/dial"
 	envoymesh "aether.io/aether/internal/envoy/mesh"
+	"aether.io/aether/internal/envoy/wire"
 	"aether.io/aether/internal/mesh/agent"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/proxy/core"
@@ -47,7 +48,7 @@ func (f *flags) register(cmd *cobra.Command) {
 	s.IPSliceVar(&f.nodeIPs, "node-ips", nil, "IP addresses of this node, from which strict pods accept plaintext probes")
 	s.IPSliceVar(&f.probeSources, "probe-sources", nil, "further IP addresses from which strict pods accept plaintext probes")
 	s.Uint64Var(&f.memoryLimit, "memory-limit", 0, "the agent's memory limit in bytes, near which it collects garbage more often; 0 means no limit")
-	s.Uint32Var(&c.ReceiveBufferKiB, "envoy-receive-buffer-kib", 0,
+	s.Uint32Var(&c.ReceiveBufferKiB, "envoy-receive-buffer-kib", uint32(wire.SmallBuffer),
 		"fixed kernel memory for the unread data of each connection in the mesh, from 128 to 65536; 0 lets it grow while memory is free")
 	s.Uint32Var(&c.StreamWindowKiB, "envoy-stream-window-kib", envoymesh.DefaultStreamWindowKiB, "flow control window of each HTTP/2 stream between pods, from 64 to 65536")
 	s.StringVar(&c.NodeID, "proxy-id", "", "Envoy's node ID; defaults to --node-name")

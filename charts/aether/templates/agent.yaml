@@ -123,9 +123,7 @@ spec:
             {{- with .Values.mesh.streamWindowKiB }}
             - --envoy-stream-window-kib={{ int . }}
             {{- end }}
-            {{- if not (kindIs "invalid" .Values.mesh.receiveBufferKiB) }}
             - --envoy-receive-buffer-kib={{ int .Values.mesh.receiveBufferKiB }}
-            {{- end }}
             {{- with $agent.envoy.maxConnections }}
             - --envoy-max-connections={{ int64 . }}
             {{- end }}

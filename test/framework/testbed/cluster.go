@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/nameserver"
 	"aether.io/aether/test/framework/netns"
+	"aether.io/aether/test/framework/programs"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -85,6 +86,9 @@ func (c *cluster) startAgent(n *node) {
 	n.agent = c.newProxyPod(n.name, netns.New(c.t, c.dir))
 	flags := append(meshnode.Flags(n.host), "--pod-name="+n.agent.name, "--node-name="+n.name, "--registrar-address="+c.address(registrarPort),
 		"--mesh-config="+n.agent.path("mesh-config.yaml"), fmt.Sprint("--memory-limit=", 512<<20), "--drain-timeout=1h")
+	if c.c.Programs == programs.Dir(c.t) { // the chart of 0.4.0 keeps the default
+		flags = append(flags, "--envoy-receive-buffer-kib=0")
+	}
 	if c.c.StreamWindowKiB != 0 {
 		flags = append(flags, fmt.Sprint("--envoy-stream-window-kib=", c.c.StreamWindowKiB))
 	}

@@ -1081,7 +1081,8 @@ spec:
             - --successor-timeout=0s
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
-            - --envoy-receive-buffer-kib=0
+            - --envoy-stream-window-kib=4096
+            - --envoy-receive-buffer-kib=512
             - --envoy-max-connections=2000000
             - --cluster-name=west
             - --mesh-domain=mesh.example.com

@@ -16,7 +16,8 @@ networkPolicy:
   metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
   discoveryFrom: [{podSelector: {matchLabels: {app.kubernetes.io/component: shared-proxy}}}]
 mesh:
-  receiveBufferKiB: 0
+  receiveBufferKiB: 512
+  streamWindowKiB: 4096
   enabled: true
   clusterName: west
   http: on-demand

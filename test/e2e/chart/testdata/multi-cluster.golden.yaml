@@ -992,6 +992,7 @@ spec:
             - --drain-timeout=3600s
             - --envoy-probe-bind-address=[$(POD_IP)]:8084
             - --envoy-memory-limit=$(ENVOY_MEMORY_LIMIT)
+            - --envoy-receive-buffer-kib=0
             - --cluster-name=east
             - --mesh-domain=aether.internal
             - --discovery-bootstrap-endpoint=https://coxswain-controller-discovery.aether-system.svc:50052
