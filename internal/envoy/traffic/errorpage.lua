@@ -88,12 +88,13 @@ local function is_exempt(handle)
 end
 
 -- Sends a body in place of the first chunk of the original one, and discards the other chunks.
+-- Envoy 1.40 crashes if a script adds a body to a response that has only trailers.
 local function replace_chunks(handle, body)
   for chunk in handle:bodyChunks() do
     chunk:setBytes(body)
     body = ""
   end
-  if body ~= "" then
+  if body ~= "" and not handle:trailers() then
     handle:body(true):setBytes(body)
   end
 end
@@ -110,7 +111,10 @@ function envoy_on_response(handle)
   local fetched, body
   local held = page.cluster and (tonumber(handle:headers():get("content-length") or "") or 0) <= max_held_bytes
   if held then
-    handle:body() -- a script cannot replace the chunks that arrive during its call
+    local original = handle:body() -- a script cannot replace the chunks that arrive during its call
+    if not original and handle:trailers() then
+      return
+    end
     fetched, body = fetch(handle, page, status, saved.request)
   end
   body = body or page.body
@@ -118,6 +122,7 @@ function envoy_on_response(handle)
     return
   end
   local headers = handle:headers()
+  local may_stay_empty = not held and headers:get("trailer")
   if fetched and page.whole then
     replace_headers(headers, fetched, page.whole.kept)
   else
@@ -130,6 +135,9 @@ function envoy_on_response(handle)
     headers:replace(":status", page.status)
   end
   headers:replace("content-length", #body)
+  if may_stay_empty then
+    headers:remove("content-length")
+  end
   if saved.request.method == "HEAD" then
     return
   elseif held then
