@@ -17,6 +17,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 
 	"golang.org/x/sync/errgroup"
@@ -37,7 +38,7 @@ var ErrExited = errors.New("envoy exited")
 // Config configures a Plane.
 type Config struct {
 	Envoy     string    // path of the binary
-	Log       io.Writer // receives Envoy's log; nil discards it
+	Log       io.Writer // receives the logs of Envoy and its servers; nil discards them
 	DualStack bool      // see [xds.Config]
 	Mesh      bool      // see [bootstrap.Config]
 	Args      []string  // further arguments for Envoy
@@ -76,7 +77,8 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	socket, file := filepath.Join(p.dir, "xds.sock"), filepath.Join(p.dir, "boot.json")
 	p.Client = envoyadmin.New(p.AdminSocket())
 	p.CallLog = calllog.New(p.Client)
-	log := slog.New(slog.NewTextHandler(cmp.Or(c.Log, io.Discard), nil))
+	output := &lockedWriter{w: cmp.Or(c.Log, io.Discard)}
+	log := slog.New(slog.NewTextHandler(output, nil))
 	closer := linger.New(linger.Config{AdminSocket: p.AdminSocket(), Mesh: c.Mesh, Log: log})
 	server, err := xds.New(xds.Config{
 		Socket: socket, AdminSocket: p.AdminSocket(), DualStack: c.DualStack, Register: p.CallLog.Register, OnListeners: closer.ExpectDrain,
@@ -106,7 +108,7 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 	p.cmd = exec.Command(c.Envoy, "--config-path", file, "--log-level", "warn", "--concurrency", "1", "--disable-hot-restart")
 	p.cmd.Args = append(p.cmd.Args, c.Args...)
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	p.cmd.Stdout, p.cmd.Stderr = c.Log, c.Log
+	p.cmd.Stdout, p.cmd.Stderr = output, output
 	if err := p.cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", c.Envoy, err)
 	}
@@ -121,6 +123,18 @@ func (p *Plane) start(ctx context.Context, c Config) error {
 		close(p.exited)
 	}()
 	return nil
+}
+
+// lockedWriter lets several goroutines share a writer.
+type lockedWriter struct {
+	mu sync.Mutex
+	w  io.Writer
+}
+
+func (l *lockedWriter) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.w.Write(p)
 }
 
 // AdminSocket returns the path of the socket of Envoy's admin interface.
