@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net/http"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -89,11 +90,14 @@ func (c *Closer) receive(ctx context.Context) time.Time {
 
 // hold gets duplicates of the sockets that have none.
 func (c *Closer) hold(ctx context.Context, sockets []envoyadmin.Socket, t terms) error {
-	return c.envoy.Share(ctx, c.held.expect(sockets, t))
+	missing, limitErr := c.held.expect(sockets, t)
+	err := c.envoy.Share(ctx, missing)
+	return errors.Join(err, limitErr)
 }
 
 func (c *Closer) report(ctx context.Context, err error) {
-	if err == nil || ctx.Err() != nil || errors.Is(err, envoyadmin.ErrAbsent) {
+	exited := errors.Is(err, envoyadmin.ErrAbsent) || errors.Is(err, syscall.ECONNRESET)
+	if err == nil || ctx.Err() != nil || exited {
 		return
 	}
 	c.warning.Do(func() {

@@ -30,7 +30,8 @@ func inAllSlots(bases ...uint16) (ports []uint16) {
 	return ports
 }
 
-// holdOld holds the connections of applications that the previous call has found too.
+// holdOld holds the connections of applications that the previous call has found too. The first call holds all,
+// because Envoy may be older than this process.
 func (c *Closer) holdOld(ctx context.Context) (again time.Time) {
 	again = time.Now().Add(ageInterval)
 	sockets, err := c.envoy.Accepted(ctx, applicationPorts())
@@ -43,7 +44,7 @@ func (c *Closer) holdOld(ctx context.Context) (again time.Time) {
 	for i := range sockets {
 		c.seen[sockets[i].Cookie] = true
 	}
-	old := slices.DeleteFunc(sockets, func(s envoyadmin.Socket) bool { return !before[s.Cookie] })
+	old := slices.DeleteFunc(sockets, func(s envoyadmin.Socket) bool { return before != nil && !before[s.Cookie] })
 	err = c.hold(ctx, old, terms{until: again.Add(ageInterval)})
 	c.report(ctx, err)
 	return again

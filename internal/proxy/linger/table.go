@@ -1,12 +1,15 @@
 package linger
 
 import (
+	"errors"
 	"sync"
 	"time"
 
 	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
+
+var errFull = errors.New("the held sockets already take half of the limit of open files")
 
 // terms describes why a socket is held.
 type terms struct {
@@ -34,14 +37,16 @@ func newTable() *table {
 	return &table{added: run.NewSignal(), entries: map[uint64]*entry{}, limit: openFiles() / 2}
 }
 
-// expect adds sockets or extends their terms, and returns those that lack a duplicate.
-func (t *table) expect(sockets []envoyadmin.Socket, wanted terms) (missing []envoyadmin.Socket) {
+// expect adds sockets or extends their terms, and returns those that lack a duplicate. It also returns an
+// error if some do not fit.
+func (t *table) expect(sockets []envoyadmin.Socket, wanted terms) (missing []envoyadmin.Socket, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i := range sockets {
 		s := &sockets[i]
 		e := t.entries[s.Cookie]
 		if e == nil && len(t.entries) >= t.limit {
+			err = errFull
 			continue
 		}
 		if e == nil {
@@ -57,7 +62,7 @@ func (t *table) expect(sockets []envoyadmin.Socket, wanted terms) (missing []env
 		}
 	}
 	t.added.Send()
-	return missing
+	return missing, err
 }
 
 // attach stores a duplicate, or closes it if none is expected.
