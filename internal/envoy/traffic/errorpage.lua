@@ -122,7 +122,7 @@ function envoy_on_response(handle)
     return
   end
   local headers = handle:headers()
-  local may_stay_empty = not held and headers:get("trailer")
+  local may_stay_empty = not held and (headers:get("trailer") or headers:get("transfer-encoding"))
   if fetched and page.whole then
     replace_headers(headers, fetched, page.whole.kept)
   else

@@ -189,7 +189,13 @@ func (w *settingsRig) pageService() string {
 	s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
 		code, _ := strconv.Atoi(q.Header.Get("X-Code"))
 		out.Header().Set("Content-Type", "text/html")
+		out.Header()["Trailer"] = q.Header["Announce"]
 		out.WriteHeader(code)
+		if q.Header.Get("Only-Trailers") != "" {
+			out.(http.Flusher).Flush()
+			out.Header().Set(http.TrailerPrefix+"Digest", "none")
+			return
+		}
 		if size, err := strconv.Atoi(q.Header.Get("Size")); err == nil {
 			_, _ = out.Write(make([]byte, size))
 			return
@@ -220,6 +226,10 @@ func (w *settingsRig) errorPages() {
 		w.expect("GET sized /", "503 page for sized/", "x-code", "503", "size", size)
 	}
 	w.expect("GET sized /", "404 100% gone", "x-code", "404", "size", "3000000")
+	for _, code := range []string{"404", "503"} { // a page would crash Envoy
+		w.expect("GET sized /", code+" ", "x-code", code, "only-trailers", "yes")
+		w.expect("GET sized /", code+" ", "x-code", code, "only-trailers", "yes", "announce", "Digest")
+	}
 	w.expect("POST app / "+strings.Repeat("x", 2000), "413 page for app/")
 	w.expect("POST empty / "+strings.Repeat("x", 100_000), "503 page for empty/")
 	w.expect("GET silent /", "504 page for silent/", "echo-delay", "20s")
