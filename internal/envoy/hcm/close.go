@@ -61,7 +61,7 @@ func markEarly() *mutationv3.HeaderMutation {
 	return set(markHeader, "%REQUEST_DURATION%"+earlyMark, overwrite)
 }
 
-// lingerIfEarly returns the matcher of lingerFilter. It gives a lingering close to a response that precedes the end of its
+// lingerIfEarly returns a matcher for rareFilter. It gives a lingering close to a response that precedes the end of its
 // request, and also passes it through further filters. The filter must come before that with markEarly.
 func lingerIfEarly(p *wire.Packer, further ...*corev3.TypedExtensionConfig) *matchv3.Matcher {
 	const facts = "%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%"

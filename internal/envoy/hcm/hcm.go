@@ -151,9 +151,7 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 	var p wire.Packer
 	var filters []*hcmv3.HttpFilter
 	use := func(name string, m wire.Message) { filters = append(filters, httpFilter(&p, name, m)) }
-	if !c.QUIC {
-		use(lingerFilter, &compositev3.Composite{Matcher: lingerIfEarly(&p)})
-	}
+	use(rareFilter, &compositev3.Composite{Matcher: c.rareResponses(&p)})
 	use(guardFilter, guard(&p))
 	if hosts := c.Certificates.hostGuard(&p); hosts != nil {
 		use(hostFilter, hosts)
@@ -178,7 +176,6 @@ func (c Config) httpFilters() ([]*hcmv3.HttpFilter, error) {
 		last = append(last, reconnect(&p))
 	}
 	filters = append(filters, optional(&p, last...)...)
-	use(peerFailureFilter, &compositev3.Composite{Matcher: createIf(&p, hasPeerFailure(&p), savePeerFailure(&p))})
 	retry, err := retryIdempotent()
 	p.Check(err)
 	use(retryFilter, retry)

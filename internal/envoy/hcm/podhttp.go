@@ -3,7 +3,6 @@ package hcm
 import (
 	"slices"
 
-	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	mutationv3 "github.com/envoyproxy/go-control-plane/envoy/config/common/mutation_rules/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
@@ -198,7 +197,7 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 		restore.ResponseMutations = append(restore.ResponseMutations, remove(mesh.RetriableHeader))
 	}
 	restore.ResponseMutations = append(restore.ResponseMutations, markEarly())
-	use(lingerFilter, &compositev3.Composite{Matcher: p.rareResponses(pack)})
+	use(rareFilter, &compositev3.Composite{Matcher: p.rareResponses(pack)})
 	use("aether.restore", &headersv3.HeaderMutation{Mutations: restore})
 	if !p.Inbound { // the inbound side leaves these retries to the caller, which has other endpoints
 		retry, err := retryIdempotent()
@@ -207,19 +206,6 @@ func (p Pod) httpFilters(pack *wire.Packer) []*hcmv3.HttpFilter {
 	}
 	use("envoy.filters.http.router", &routerv3.Router{SuppressEnvoyHeaders: true})
 	return filters
-}
-
-// rareResponses returns the matcher for early responses and for the failures of a peer's Envoy. They share a filter,
-// because each filter adds 2% to the CPU time of a request.
-func (p Pod) rareResponses(pack *wire.Packer) *matchv3.Matcher {
-	if p.Inbound || p.Egress {
-		return lingerIfEarly(pack)
-	}
-	isRetriable := pack.HasResponseHeader(mesh.RetriableHeader, wire.MatcherRegex(`\C*`))
-	failures := createIf(pack, wire.AnyOf(hasPeerFailure(pack), isRetriable), savePeerFailure(pack))
-	m := lingerIfEarly(pack, savePeerFailure(pack))
-	m.OnNoMatch = &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: failures}}
-	return m
 }
 
 func httpFilter(p *wire.Packer, name string, m wire.Message) *hcmv3.HttpFilter {

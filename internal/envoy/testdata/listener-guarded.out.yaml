@@ -466,7 +466,7 @@ filter_chains:
                 key: x-forwarded-for
                 value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
       http_filters:
-      - name: aether.linger
+      - name: aether.rare
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
           matcher:
@@ -513,6 +513,21 @@ filter_chains:
                                   header:
                                     key: proxy-connection
                                     value: '%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%'
+                        - name: aether.failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                            response_rules:
+                            - header: x-aether-retriable
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                                value: '- unreported'
+                              remove: true
+                            - header: x-aether-failure
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                              remove: true
                 predicate:
                   single_predicate:
                     input:
@@ -522,6 +537,41 @@ filter_chains:
                         header_name: proxy-connection
                     value_match:
                       exact: ;
+            on_no_match:
+              matcher:
+                matcher_list:
+                  matchers:
+                  - on_match:
+                      action:
+                        name: create
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+                          filter_chain:
+                            typed_config:
+                            - name: aether.failure
+                              typed_config:
+                                '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                                response_rules:
+                                - header: x-aether-retriable
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                    value: '- unreported'
+                                  remove: true
+                                - header: x-aether-failure
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                  remove: true
+                    predicate:
+                      single_predicate:
+                        input:
+                          name: x-aether-failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
+                            header_name: x-aether-failure
+                        value_match:
+                          contains: ' '
       - name: aether.guard
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -790,43 +840,6 @@ filter_chains:
             - name: aether.reconnect
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-      - name: aether.failure
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-          matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: create
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                      filter_chain:
-                        typed_config:
-                        - name: aether.failure
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-                            response_rules:
-                            - header: x-aether-retriable
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                                value: '- unreported'
-                              remove: true
-                            - header: x-aether-failure
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                              remove: true
-                predicate:
-                  single_predicate:
-                    input:
-                      name: x-aether-failure
-                      typed_config:
-                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
-                        header_name: x-aether-failure
-                    value_match:
-                      contains: ' '
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -1391,7 +1404,7 @@ filter_chains:
                 key: x-forwarded-for
                 value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
       http_filters:
-      - name: aether.linger
+      - name: aether.rare
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
           matcher:
@@ -1438,6 +1451,21 @@ filter_chains:
                                   header:
                                     key: proxy-connection
                                     value: '%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%'
+                        - name: aether.failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                            response_rules:
+                            - header: x-aether-retriable
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                                value: '- unreported'
+                              remove: true
+                            - header: x-aether-failure
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                              remove: true
                 predicate:
                   single_predicate:
                     input:
@@ -1447,6 +1475,41 @@ filter_chains:
                         header_name: proxy-connection
                     value_match:
                       exact: ;
+            on_no_match:
+              matcher:
+                matcher_list:
+                  matchers:
+                  - on_match:
+                      action:
+                        name: create
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+                          filter_chain:
+                            typed_config:
+                            - name: aether.failure
+                              typed_config:
+                                '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                                response_rules:
+                                - header: x-aether-retriable
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                    value: '- unreported'
+                                  remove: true
+                                - header: x-aether-failure
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                  remove: true
+                    predicate:
+                      single_predicate:
+                        input:
+                          name: x-aether-failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
+                            header_name: x-aether-failure
+                        value_match:
+                          contains: ' '
       - name: aether.guard
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -1715,43 +1778,6 @@ filter_chains:
             - name: aether.reconnect
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-      - name: aether.failure
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-          matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: create
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                      filter_chain:
-                        typed_config:
-                        - name: aether.failure
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-                            response_rules:
-                            - header: x-aether-retriable
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                                value: '- unreported'
-                              remove: true
-                            - header: x-aether-failure
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                              remove: true
-                predicate:
-                  single_predicate:
-                    input:
-                      name: x-aether-failure
-                      typed_config:
-                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
-                        header_name: x-aether-failure
-                    value_match:
-                      contains: ' '
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -2323,7 +2349,7 @@ filter_chains:
                 key: x-forwarded-for
                 value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
       http_filters:
-      - name: aether.linger
+      - name: aether.rare
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
           matcher:
@@ -2370,6 +2396,21 @@ filter_chains:
                                   header:
                                     key: proxy-connection
                                     value: '%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%'
+                        - name: aether.failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                            response_rules:
+                            - header: x-aether-retriable
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                                value: '- unreported'
+                              remove: true
+                            - header: x-aether-failure
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                              remove: true
                 predicate:
                   single_predicate:
                     input:
@@ -2379,6 +2420,41 @@ filter_chains:
                         header_name: proxy-connection
                     value_match:
                       exact: ;
+            on_no_match:
+              matcher:
+                matcher_list:
+                  matchers:
+                  - on_match:
+                      action:
+                        name: create
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+                          filter_chain:
+                            typed_config:
+                            - name: aether.failure
+                              typed_config:
+                                '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                                response_rules:
+                                - header: x-aether-retriable
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                    value: '- unreported'
+                                  remove: true
+                                - header: x-aether-failure
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                  remove: true
+                    predicate:
+                      single_predicate:
+                        input:
+                          name: x-aether-failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
+                            header_name: x-aether-failure
+                        value_match:
+                          contains: ' '
       - name: aether.guard
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -2647,43 +2723,6 @@ filter_chains:
             - name: aether.reconnect
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-      - name: aether.failure
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-          matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: create
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                      filter_chain:
-                        typed_config:
-                        - name: aether.failure
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-                            response_rules:
-                            - header: x-aether-retriable
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                                value: '- unreported'
-                              remove: true
-                            - header: x-aether-failure
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                              remove: true
-                predicate:
-                  single_predicate:
-                    input:
-                      name: x-aether-failure
-                      typed_config:
-                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
-                        header_name: x-aether-failure
-                    value_match:
-                      contains: ' '
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -3251,7 +3290,7 @@ filter_chains:
                 key: x-forwarded-for
                 value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
       http_filters:
-      - name: aether.linger
+      - name: aether.rare
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
           matcher:
@@ -3298,6 +3337,21 @@ filter_chains:
                                   header:
                                     key: proxy-connection
                                     value: '%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%'
+                        - name: aether.failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                            response_rules:
+                            - header: x-aether-retriable
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                                value: '- unreported'
+                              remove: true
+                            - header: x-aether-failure
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                              remove: true
                 predicate:
                   single_predicate:
                     input:
@@ -3307,6 +3361,41 @@ filter_chains:
                         header_name: proxy-connection
                     value_match:
                       exact: ;
+            on_no_match:
+              matcher:
+                matcher_list:
+                  matchers:
+                  - on_match:
+                      action:
+                        name: create
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+                          filter_chain:
+                            typed_config:
+                            - name: aether.failure
+                              typed_config:
+                                '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                                response_rules:
+                                - header: x-aether-retriable
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                    value: '- unreported'
+                                  remove: true
+                                - header: x-aether-failure
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                  remove: true
+                    predicate:
+                      single_predicate:
+                        input:
+                          name: x-aether-failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
+                            header_name: x-aether-failure
+                        value_match:
+                          contains: ' '
       - name: aether.guard
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -3575,43 +3664,6 @@ filter_chains:
             - name: aether.reconnect
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-      - name: aether.failure
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-          matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: create
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                      filter_chain:
-                        typed_config:
-                        - name: aether.failure
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-                            response_rules:
-                            - header: x-aether-retriable
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                                value: '- unreported'
-                              remove: true
-                            - header: x-aether-failure
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                              remove: true
-                predicate:
-                  single_predicate:
-                    input:
-                      name: x-aether-failure
-                      typed_config:
-                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
-                        header_name: x-aether-failure
-                    value_match:
-                      contains: ' '
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher

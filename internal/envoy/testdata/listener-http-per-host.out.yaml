@@ -377,7 +377,7 @@ filter_chains:
                   ? re.extract(request.headers[''x-forwarded-for''], r''^(?:(\C*)(?:(\.\d+):\d+|\[([\w:.]+)\](?::\d+)?|(\w):\d{5}))?(\C*)$'',
                   r''\1\2\3\4\5'') : ''''))%'
       http_filters:
-      - name: aether.linger
+      - name: aether.rare
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
           matcher:
@@ -424,6 +424,21 @@ filter_chains:
                                   header:
                                     key: proxy-connection
                                     value: '%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%'
+                        - name: aether.failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                            response_rules:
+                            - header: x-aether-retriable
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                                value: '- unreported'
+                              remove: true
+                            - header: x-aether-failure
+                              on_header_present:
+                                key: reason
+                                metadata_namespace: aether.failure
+                              remove: true
                 predicate:
                   single_predicate:
                     input:
@@ -433,6 +448,41 @@ filter_chains:
                         header_name: proxy-connection
                     value_match:
                       exact: ;
+            on_no_match:
+              matcher:
+                matcher_list:
+                  matchers:
+                  - on_match:
+                      action:
+                        name: create
+                        typed_config:
+                          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+                          filter_chain:
+                            typed_config:
+                            - name: aether.failure
+                              typed_config:
+                                '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
+                                response_rules:
+                                - header: x-aether-retriable
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                    value: '- unreported'
+                                  remove: true
+                                - header: x-aether-failure
+                                  on_header_present:
+                                    key: reason
+                                    metadata_namespace: aether.failure
+                                  remove: true
+                    predicate:
+                      single_predicate:
+                        input:
+                          name: x-aether-failure
+                          typed_config:
+                            '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
+                            header_name: x-aether-failure
+                        value_match:
+                          contains: ' '
       - name: aether.guard
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
@@ -694,43 +744,6 @@ filter_chains:
             - name: aether.session
               typed_config:
                 '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
-      - name: aether.failure
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-          matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: create
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                      filter_chain:
-                        typed_config:
-                        - name: aether.failure
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-                            response_rules:
-                            - header: x-aether-retriable
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                                value: '- unreported'
-                              remove: true
-                            - header: x-aether-failure
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                              remove: true
-                predicate:
-                  single_predicate:
-                    input:
-                      name: x-aether-failure
-                      typed_config:
-                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
-                        header_name: x-aether-failure
-                    value_match:
-                      contains: ' '
       - name: aether.retry
         typed_config:
           '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
