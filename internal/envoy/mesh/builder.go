@@ -76,6 +76,8 @@ func (b *builder) originalSource() *listenerv3.ListenerFilter {
 // tlsProtocol is the transport protocol of a connection in which the inspector has found TLS.
 const tlsProtocol = "tls"
 
+const tlsInspectorFilter = "envoy.filters.listener.tls_inspector"
+
 func (b *builder) tlsInspector() *listenerv3.ListenerFilter {
-	return b.listenerFilter("envoy.filters.listener.tls_inspector", &inspectorv3.TlsInspector{})
+	return b.listenerFilter(tlsInspectorFilter, &inspectorv3.TlsInspector{})
 }

@@ -13,10 +13,12 @@ import (
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	valuev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/common/set_filter_state/v3"
 	httpinspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/http_inspector/v3"
+	tlsinspectorv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/listener/tls_inspector/v3"
 	sniv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/network/sni_dynamic_forward_proxy/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
 	typev3 "github.com/envoyproxy/go-control-plane/envoy/type/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/wire"
@@ -39,6 +41,10 @@ const (
 	// otherWait delays each connection whose server speaks first, unless it is to one of mesh.AddressPorts.
 	otherWait = 500 * time.Millisecond
 
+	// firstPeek is the initial size of the inspectors' buffer, in bytes. It is below the HTTP inspector's own 8 KiB, or
+	// Envoy would not grow the buffer for a long URL.
+	firstPeek = 4 << 10
+
 	auditedChain   = "audited"
 	dynamicPortKey = "envoy.upstream.dynamic_port"
 )
@@ -59,7 +65,10 @@ type egressListener struct {
 
 func (p Pod) egress(b *builder, role string) *listenerv3.Listener {
 	e, port, wait := egressListener{p, b, role}, uint32(mesh.EgressWebPort), webWait
-	inspectors := []*listenerv3.ListenerFilter{b.tlsInspector(), b.listenerFilter("envoy.filters.listener.http_inspector", &httpinspectorv3.HttpInspector{})}
+	inspectors := []*listenerv3.ListenerFilter{
+		b.listenerFilter(tlsInspectorFilter, &tlsinspectorv3.TlsInspector{InitialReadBufferSize: wrapperspb.UInt32(firstPeek)}),
+		b.listenerFilter("envoy.filters.listener.http_inspector", &httpinspectorv3.HttpInspector{}),
+	}
 	if role == egressOther {
 		port, wait = mesh.EgressPort, otherWait
 		for _, f := range inspectors {
