@@ -39,7 +39,8 @@ const (
 	// protocol in which the server speaks first sends nothing.
 	optionalHeaderWait = 2 * time.Second
 
-	tcpProxyType = "type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy"
+	// TCPProxyType is the type URL with which a chain refers to its TCPProxy.
+	TCPProxyType = "type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy"
 )
 
 func (s StreamChain) name() string { return s.Table + "|" + s.Host }
@@ -102,7 +103,7 @@ func (s StreamChain) encode(p *wire.Packer, peers peerGroup) *listenerv3.FilterC
 		p.Filter("envoy.filters.network.set_filter_state", &statev3.Config{
 			OnNewConnection: []*valuev3.FilterStateValue{wire.FilterState(hcm.StreamClientKey, "envoy.string", client)},
 		}),
-		discovered(s.Proxy, tcpProxyType, proxyWait),
+		discovered(s.Proxy, TCPProxyType, proxyWait),
 	}
 	if len(s.Secrets) > 0 {
 		socket, err := s.termination().transportSocket()

@@ -50,6 +50,8 @@ func (s Stream) SessionLogs() ([]*accesslogv3.AccessLog, error) {
 	for _, name := range []string{"bytes_received", "bytes_sent", "datagrams_received", "datagrams_sent"} {
 		t.add(name, "aether."+name, "%DYNAMIC_METADATA(udp.proxy.session:"+name+")%")
 	}
+	delete(t.fields, closeReasonField)
+	delete(t.attributes, closeReasonAttribute)
 	t.logBody = "UDP %UPSTREAM_HOST%"
 	t.podTags, t.live = nil, liveTags{}
 	return t.accessLogs()

@@ -12,6 +12,9 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
+// These tell why Envoy itself has ended a TCP stream, for which it sets no response flag.
+const closeReasonField, closeReasonAttribute = "close_reason", "envoy.local_close_reason"
+
 // telemetry describes the access logs, spans and per-pod metrics of one connection manager or TCP proxy.
 type telemetry struct {
 	key       string // suffix of the runtime keys
@@ -94,6 +97,7 @@ func (t *telemetry) addCommon() {
 	if t.tcp {
 		t.logBody = "TCP %DOWNSTREAM_LOCAL_ADDRESS% %RESPONSE_FLAGS%"
 		t.add("protocol", "network.transport", "tcp")
+		t.add(closeReasonField, closeReasonAttribute, "%DOWNSTREAM_LOCAL_CLOSE_REASON%")
 		t.add("bytes_received", "aether.bytes_received", "%BYTES_RECEIVED%")
 		t.add("bytes_sent", "aether.bytes_sent", "%BYTES_SENT%")
 		return

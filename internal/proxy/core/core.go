@@ -66,7 +66,9 @@ func New(c Config) (*Core, error) {
 		CompressState: c.Mesh, OnListeners: p.Linger.ExpectDrain,
 		DeferRequests: c.Mesh, ExternalMeshCA: !c.SPIRETrustDomain.IsZero(), Register: p.CallLog.Register, Log: c.Log, Registerer: c.Metrics,
 	}
-	if !c.Mesh { // in the mesh, a new filter chain can be a new restriction, which must not wait
+	if !c.Mesh {
+		config.OnPort = p.Linger.NotePort
+		// In the mesh, a new filter chain can be a new restriction, which must not wait.
 		config.MemoryLimit = c.MemoryLimit
 	}
 	var err error

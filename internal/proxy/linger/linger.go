@@ -4,6 +4,7 @@
 // connection and drops the data that is still on its way. That happens to an upload that gets an early response,
 // and to an HTTP/2 download on a drained connection. A Closer gets duplicates of such sockets beforehand, and
 // leaves them alone until Envoy has closed its own. It then discards their input until the client closes too.
+// A TCP stream that Envoy has cut is reset instead.
 package linger
 
 import (
@@ -41,6 +42,7 @@ type Closer struct {
 	held     *table
 	uploads  chan upload // from the HTTP handlers to holdUploads, unbuffered
 	draining drainState
+	streams  streamPorts
 	seen     map[uint64]bool // the cookies of the last search; only holdOld uses it
 	pending  atomic.Int64    // the sockets in their lingering close
 	warning  rate.Sometimes
@@ -54,6 +56,7 @@ func New(c Config) *Closer {
 	return &Closer{
 		c: c, admin: envoyadmin.New(c.AdminSocket), envoy: envoyadmin.NewSocketClient(bootstrap.ShedSocket(c.AdminSocket)),
 		held: newTable(), uploads: make(chan upload), draining: drainState{begun: run.NewSignal()}, warning: rate.Sometimes{Interval: time.Minute},
+		streams: streamPorts{isStream: map[uint16]bool{}},
 	}
 }
 
@@ -74,6 +77,8 @@ func (c *Closer) Run(ctx context.Context) error {
 	g.Go(func() error { return c.watch(ctx) })
 	if c.c.Mesh {
 		g.Go(func() error { return run.Loop(ctx, nil, c.holdOld) })
+	} else {
+		g.Go(func() error { return run.Loop(ctx, nil, c.holdStalled) })
 	}
 	return g.Wait()
 }

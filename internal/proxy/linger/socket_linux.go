@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/proxy/envoyadmin"
 )
 
@@ -39,6 +40,18 @@ func (d descriptor) cookie() uint64 {
 	return cookie
 }
 
+// port returns the local port, or 0 after an error.
+func (d descriptor) port() uint16 {
+	address, _ := unix.Getsockname(int(d))
+	switch a := address.(type) {
+	case *unix.SockaddrInet4:
+		return uint16(a.Port)
+	case *unix.SockaddrInet6:
+		return uint16(a.Port)
+	}
+	return 0
+}
+
 // wantsReset reports whether Envoy has passed on the reset of a backend.
 func (d descriptor) wantsReset() bool {
 	l, err := unix.GetsockoptLinger(int(d), unix.SOL_SOCKET, unix.SO_LINGER)
@@ -49,6 +62,12 @@ func (d descriptor) wantsReset() bool {
 func (d descriptor) isHalfClosed() bool {
 	info, err := unix.GetsockoptTCPInfo(int(d), unix.IPPROTO_TCP, unix.TCP_INFO)
 	return err != nil || info.State != unix.BPF_TCP_ESTABLISHED
+}
+
+// isSending reports whether the direction toward the client is open.
+func (d descriptor) isSending() bool {
+	info, err := unix.GetsockoptTCPInfo(int(d), unix.IPPROTO_TCP, unix.TCP_INFO)
+	return err == nil && (info.State == unix.BPF_TCP_ESTABLISHED || info.State == unix.BPF_TCP_CLOSE_WAIT)
 }
 
 func (d descriptor) hasReceived(period time.Duration) bool {
@@ -87,6 +106,21 @@ func (d descriptor) linger(ctx context.Context, upload bool) {
 		if !errors.Is(err, os.ErrDeadlineExceeded) || d.isDelivered() {
 			return
 		}
+	}
+}
+
+// endStream closes the socket of a TCP proxy. Envoy passes on the end of a backend's data before it closes, so a socket
+// that is still sending was cut. Its client gets the queued data and a reset.
+func (d descriptor) endStream(ctx context.Context) {
+	defer d.close()
+	if d.wantsReset() || !d.isSending() {
+		return
+	}
+	_ = unix.SetsockoptLinger(int(d), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // it fails only for invalid arguments
+	ctx, cancel := context.WithTimeout(ctx, lingerTime)
+	defer cancel()
+	for ctx.Err() == nil && d.isSending() && !d.isDelivered() {
+		_ = run.Sleep(ctx, minInterval) // the loop checks ctx
 	}
 }
 

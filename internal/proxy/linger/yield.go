@@ -23,6 +23,10 @@ func (c *Closer) isYielding() bool {
 
 // finish closes a socket that Envoy has closed.
 func (c *Closer) finish(ctx context.Context, e *entry) {
+	if c.streams.has(e.duplicate.port()) {
+		e.duplicate.endStream(ctx)
+		return
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if e.upload {

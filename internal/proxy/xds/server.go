@@ -57,6 +57,9 @@ type Config struct {
 	// OnListeners is called when Envoy subscribes to listeners or has processed an update of them. It is optional, and
 	// must not block.
 	OnListeners func()
+	// OnPort is called for each TCP listener before Envoy gets it, with the result of [kind.Listener.ForwardsBytes]. It is
+	// optional, and must not block.
+	OnPort func(port uint16, forwardsBytes bool)
 
 	// WarmingTimeout is how long Apply waits without progress before it returns with resources still
 	// warming. Defaults to 250ms.

@@ -9,13 +9,13 @@ import (
 	"aether.io/aether/internal/proxy/xds/kind"
 )
 
-// configureSockets applies DualStack and LimitBuffers to the listeners in r. It replaces their payloads and does
-// not modify the original bytes.
+// configureSockets applies DualStack and LimitBuffers to the listeners in r, and calls OnPort. It replaces their
+// payloads and does not modify the original bytes.
 //
 // The pod makes these choices because a running Envoy rejects a change of socket options, or between the two wildcard
 // addresses. They must therefore not depend on which controller is connected (ADR 0040).
 func (c Config) configureSockets(r *discoveryv3.DeltaDiscoveryResponse) {
-	if r.GetTypeUrl() != kind.Listeners.TypeURL() || !c.DualStack && !c.LimitBuffers {
+	if r.GetTypeUrl() != kind.Listeners.TypeURL() || !c.DualStack && !c.LimitBuffers && c.OnPort == nil {
 		return
 	}
 	for _, res := range r.GetResources() {
@@ -23,6 +23,9 @@ func (c Config) configureSockets(r *discoveryv3.DeltaDiscoveryResponse) {
 		socket := l.GetAddress().GetSocketAddress()
 		if !valid || socket == nil {
 			continue // if it is invalid, Envoy rejects it and gives the reason
+		}
+		if c.OnPort != nil && socket.GetProtocol() == corev3.SocketAddress_TCP {
+			c.OnPort(uint16(socket.GetPortValue()), l.ForwardsBytes())
 		}
 		if c.DualStack && socket.GetAddress() == "0.0.0.0" {
 			socket.Address, socket.Ipv4Compat = "::", true

@@ -31,8 +31,8 @@ const common = `---
 // rig is a standalone instance.
 type rig struct{ *instance.Instance }
 
-// start serves the given files, with a drain time of one second.
-func start(t *testing.T, files map[string]string, offset int) rig {
+// start serves the given files, with a drain time of one second unless args has another.
+func start(t *testing.T, files map[string]string, offset int, args ...string) rig {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
@@ -40,7 +40,7 @@ func start(t *testing.T, files map[string]string, offset int) rig {
 	}
 	in, err := instance.Start(t.Context(), instance.Config{
 		Aetherctl: programs.Path(t, "aetherctl"), Envoy: programs.Envoy(t),
-		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Offset: offset, Args: []string{"--drain", "1s"},
+		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Offset: offset, Args: append([]string{"--drain", "1s"}, args...),
 	})
 	must.NoError(t, err)
 	t.Cleanup(func() {

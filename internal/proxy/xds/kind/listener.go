@@ -1,9 +1,13 @@
 package kind
 
 import (
+	"slices"
+
 	listenerv3 "github.com/envoyproxy/go-control-plane/envoy/config/listener/v3"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"aether.io/aether/internal/envoy"
 )
 
 // Protobuf field numbers.
@@ -35,6 +39,22 @@ func (l Listener) Encode() ([]byte, error) {
 		payload = protowire.AppendBytes(payload, chain)
 	}
 	return payload, err
+}
+
+// ForwardsBytes reports whether no filter chain of a Gateway's listener parses HTTP or terminates TLS.
+func (l Listener) ForwardsBytes() bool {
+	isProxy := func(f *listenerv3.Filter) bool {
+		return slices.Contains(f.GetConfigDiscovery().GetTypeUrls(), envoy.TCPProxyType)
+	}
+	for _, encoded := range l.Chains {
+		var chain listenerv3.FilterChain
+		err := proto.Unmarshal(encoded, &chain)
+		hasOtherFilter := len(chain.GetFilters()) > 0 && !slices.ContainsFunc(chain.GetFilters(), isProxy)
+		if err != nil || hasOtherFilter || chain.GetTransportSocket() != nil {
+			return false
+		}
+	}
+	return l.GetDefaultFilterChain() == nil
 }
 
 // ChainName returns the name of one of [Listener.Chains].
