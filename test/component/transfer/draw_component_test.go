@@ -9,15 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/test/framework/exchange"
 	"aether.io/aether/test/framework/netns"
 	"aether.io/aether/test/framework/testbed"
 )
 
-const (
-	noEvent    testbed.Event = "no-event"
-	maximumAge               = 3 * time.Minute // of a client's connection in the mesh
-)
+const noEvent testbed.Event = "no-event"
 
 // scenario is one exchange with its circumstances.
 type scenario struct {
@@ -62,7 +60,20 @@ func draw(seed uint64, index int, event testbed.Event) scenario {
 	s = g.withOrder(s)
 	s = g.withEnding(s)
 	s = g.withPaces(s)
-	return g.withStart(s)
+	s = g.withStart(s)
+	return g.withStalledEnd(s)
+}
+
+// withStalledEnd often makes a client pause while the end of its response is in a proxy's buffer. Independent sizes and
+// paces rarely put it there.
+func (g generator) withStalledEnd(s scenario) scenario {
+	if !s.http1() || s.Status != 0 || s.Ending != exchange.Orderly || g.percent(65) {
+		return s
+	}
+	s.Close = true
+	s.Response.Size = 150<<10 + g.IntN(250<<10)
+	s.Response.Write, s.Response.Read = exchange.Pace{}, exchange.Pace{Pause: g.milliseconds(2000, 4000)}
+	return s
 }
 
 func (g generator) route(seed uint64, event testbed.Event) testbed.Route {
@@ -237,7 +248,7 @@ func (g generator) withStart(s scenario) scenario {
 	s.delay = g.milliseconds(0, 1000)
 	switch {
 	case s.event == testbed.MaximumAge && !s.late:
-		s.delay = maximumAge - g.milliseconds(0, 6000)
+		s.delay = hcm.DefaultClientAge - g.milliseconds(0, 6000)
 	case s.event == noEvent || s.Status != 0:
 	case !s.late && g.percent(80):
 		s.held = true

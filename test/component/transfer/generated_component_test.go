@@ -36,7 +36,7 @@ type plan struct {
 	test, tags       string
 	seed             uint64
 	count, roundSize int
-	events           []testbed.Event // of successive rounds
+	events           []testbed.Event // the rounds take these in turn
 }
 
 func (p plan) rounds(first, count int) (rounds [][]scenario) {

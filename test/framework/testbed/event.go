@@ -1,6 +1,10 @@
 package testbed
 
-import "time"
+import (
+	"time"
+
+	"aether.io/aether/internal/envoy/hcm"
+)
 
 // Event is an operation that must not harm the transfers in progress.
 type Event string
@@ -18,8 +22,6 @@ const (
 	// MaximumAge waits until the open connections of mesh clients exceed their maximum age, which has no setting.
 	MaximumAge Event = "maximum-age"
 )
-
-const maximumAge = 3*time.Minute + time.Second
 
 // revision counts the changes of each kind.
 type revision struct{ route, listener int }
@@ -39,7 +41,7 @@ func (b *Bed) Trigger(e Event) {
 		b.draining = true
 		b.eachPlane(func(p dataPlane) { p.drain(e == Shutdown) })
 	case MaximumAge:
-		<-time.After(maximumAge)
+		<-time.After(hcm.DefaultClientAge + time.Second)
 	default:
 		b.t.Fatalf("unknown event %q", e)
 	}
