@@ -12,7 +12,7 @@ const DefaultStreamWindowKiB = 1536
 // Buffers limits the data that a peer on the network may send ahead, and so its speed. The zero value has the defaults.
 type Buffers struct {
 	Receive         wire.ReceiveBuffer
-	StreamWindowKiB uint32 // of HTTP/2
+	StreamWindowKiB uint32 // the flow control window of an HTTP/2 stream
 }
 
 // local returns the receive buffer of a connection within a pod, where a large one would only hold memory.

@@ -21,7 +21,7 @@ type Config struct {
 	AccessLog         string       // file that Envoy writes access logs to; optional
 	MeshDomain        string       // only logged, because the registrar supplies each Service's name; optional
 	ReceiveBufferKiB  uint32       // see wire.ReceiveBuffer; optional
-	StreamWindowKiB   uint32       // of HTTP/2 streams between pods; optional
+	StreamWindowKiB   uint32       // window of an HTTP/2 stream between pods; optional
 	OwnCNIConfig      bool         // see install.Config.OwnConfig; optional
 	SPIREAdminSocket  string       // the SPIRE agent's admin socket, as unix:///path; required with SPIRETrustDomain
 

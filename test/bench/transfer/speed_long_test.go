@@ -58,7 +58,7 @@ func (s stream) route(path testbed.Path) testbed.Route {
 // comparison measures one stream at a time.
 type comparison struct {
 	released, current, largeWindow *testbed.Bed
-	uploads                        sync.Map // of *counter, by name
+	uploads                        sync.Map // maps a name to its *counter
 }
 
 // BenchmarkSpeed measures one stream to a distant backend.

@@ -24,7 +24,7 @@ type Client struct {
 	// Arrived is optional. It is called when an exchange has reached the server, or else has ended.
 	Arrived func()
 
-	idle      net.Conn // of a blocking client
+	idle      net.Conn // the connection that a blocking client reuses
 	transport http.RoundTripper
 	channel   *grpc.ClientConn
 

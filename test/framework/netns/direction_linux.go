@@ -29,7 +29,7 @@ type frame struct {
 type direction struct {
 	Link
 	inFlight chan *frame // receive closes it
-	unused   sync.Pool   // of *frame
+	unused   sync.Pool   // holds *frame
 
 	// Only receive uses these.
 	random    *rand.Rand

@@ -67,10 +67,10 @@ type Policy string
 // Values of Policy.
 const (
 	NoPolicy     Policy = ""
-	Buffering    Policy = "buffering"     // of requests, up to BodyLimit
-	SizeLimit    Policy = "size-limit"    // of requests, at BodyLimit
+	Buffering    Policy = "buffering"     // buffers requests, up to BodyLimit
+	SizeLimit    Policy = "size-limit"    // limits requests to BodyLimit
 	Compression  Policy = "compression"   // gzip
-	Retries      Policy = "retries"       // of status 503
+	Retries      Policy = "retries"       // retries status 503
 	Mirror       Policy = "mirror"        // to a server of the Bed
 	ErrorPages   Policy = "error-pages"   // ErrorPage replaces the body of status ErrorPageStatus
 	Firewall     Policy = "firewall"      // in the mode Audit

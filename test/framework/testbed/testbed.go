@@ -25,7 +25,7 @@ import (
 
 const (
 	namespace = "shop"
-	domain    = ".bed.test" // of all hosts
+	domain    = ".bed.test" // the suffix of all hosts
 
 	chartMemoryLimit = 1 << 30
 )
@@ -36,8 +36,8 @@ type Config struct {
 	Routes   []Route       // elements of Routes, with any links; only the programs that they need run
 	Serve    func(Backend) // starts a server, and must not block
 
-	MemoryLimit     int // of each Envoy, in bytes; defaults to the chart's; no cgroup enforces it
-	StreamWindowKiB int // of HTTP/2 toward backends and in the mesh; 0 keeps the defaults
+	MemoryLimit     int // bytes for each Envoy; defaults to the chart's; no cgroup enforces it
+	StreamWindowKiB int // the HTTP/2 window toward backends and in the mesh; 0 keeps the defaults
 }
 
 // Bed is a set of running routes. Trigger and Restore belong to the test's goroutine. Any goroutine may call the
