@@ -64,12 +64,6 @@ func (d descriptor) isHalfClosed() bool {
 	return err != nil || info.State != unix.BPF_TCP_ESTABLISHED
 }
 
-// isSending reports whether the direction toward the client is open.
-func (d descriptor) isSending() bool {
-	info, err := unix.GetsockoptTCPInfo(int(d), unix.IPPROTO_TCP, unix.TCP_INFO)
-	return err == nil && (info.State == unix.BPF_TCP_ESTABLISHED || info.State == unix.BPF_TCP_CLOSE_WAIT)
-}
-
 func (d descriptor) hasReceived(period time.Duration) bool {
 	info, err := unix.GetsockoptTCPInfo(int(d), unix.IPPROTO_TCP, unix.TCP_INFO)
 	return err == nil && int64(info.Last_data_recv) < period.Milliseconds()
@@ -109,17 +103,17 @@ func (d descriptor) linger(ctx context.Context, upload bool) {
 	}
 }
 
-// endStream closes the socket of a TCP proxy. Envoy passes on the end of a backend's data before it closes, so a socket
-// that is still sending was cut. Its client gets the queued data and a reset.
+// endStream closes the socket of a TCP proxy. A stream is complete only after its client's half-close, so one that
+// is open in both directions was cut. Its client gets the queued data and a reset.
 func (d descriptor) endStream(ctx context.Context) {
 	defer d.close()
-	if d.wantsReset() || !d.isSending() {
+	if d.wantsReset() || d.isHalfClosed() {
 		return
 	}
 	_ = unix.SetsockoptLinger(int(d), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // it fails only for invalid arguments
 	ctx, cancel := context.WithTimeout(ctx, lingerTime)
 	defer cancel()
-	for ctx.Err() == nil && d.isSending() && !d.isDelivered() {
+	for ctx.Err() == nil && !d.isHalfClosed() && !d.isDelivered() {
 		_ = run.Sleep(ctx, minInterval) // the loop checks ctx
 	}
 }

@@ -66,6 +66,24 @@ func TestAResetStaysAReset(t *testing.T) {
 	}
 }
 
+func TestOnlyACutStreamIsReset(t *testing.T) {
+	for halfClosed, want := range map[bool]error{true: nil, false: syscall.ECONNRESET} {
+		client, server, duplicate := connect(t)
+		if halfClosed {
+			must.NoError(t, client.CloseWrite())
+			must.Get(io.ReadAll(server))(t)
+		}
+		must.Get(io.WriteString(server, "data"))(t)
+		must.NoError(t, server.Close())
+		duplicate.endStream(t.Context())
+
+		got, err := io.ReadAll(client)
+		if string(got) != "data" || !errors.Is(err, want) {
+			t.Errorf("half-closed %t: got %q, %v; want the data and %v", halfClosed, got, err, want)
+		}
+	}
+}
+
 func TestAFullTableKeepsNoFurtherSocketOpen(t *testing.T) {
 	client, server, duplicate := connect(t)
 	held := newTable()
