@@ -5,6 +5,7 @@ package transfer_test
 import (
 	"errors"
 	"slices"
+	"syscall"
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
@@ -36,6 +37,10 @@ var accepted = []struct {
 	}},
 	{"a WebSocket client that disconnects first loses its last messages", []difference{cutRequest}, func(r result) bool {
 		return r.route.Path.ParsesHTTP() && r.protocol == exchange.WebSocket && r.Order != exchange.InTurn
+	}},
+	{"a TLS alert for a TCP backend that has closed causes a reset", []difference{noResponse, cutResponse}, func(r result) bool {
+		sendsAlert := r.route.Transport == testbed.TLS && r.Ending == exchange.ClientHalfCloses
+		return !r.route.Path.ParsesHTTP() && sendsAlert && errors.Is(r.through.Response.Err, syscall.ECONNRESET)
 	}},
 	{"an early answer at a pod's address can collide with a slow upload", []difference{noResponse, cutResponse}, func(r result) bool {
 		slow := r.Request.Write != exchange.Pace{} || r.Response.Write != exchange.Pace{} || r.route.ClientLink != r.route.BackendLink
