@@ -51,3 +51,14 @@ func (r result) cutAtGateway() bool {
 	wanted := r.Ending == exchange.Orderly || r.Ending == exchange.ServerAborts || r.Ending == exchange.ServerDies
 	return single && wanted && r.through.Status == http.StatusOK && r.through.Response.Err != nil
 }
+
+// logLines returns the access log entries of an exchange, each after a line break.
+func (r result) logLines(bed *testbed.Bed) string {
+	var text strings.Builder
+	for _, entry := range bed.AccessLog() {
+		if entry.Path == r.through.Path {
+			text.WriteString("\n" + entry.Source + ": " + strings.TrimSpace(entry.Line))
+		}
+	}
+	return text.String()
+}

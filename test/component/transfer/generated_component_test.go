@@ -89,11 +89,11 @@ func (p plan) run(t *testing.T, rounds [][]scenario) {
 		}
 		results = append(results, r.runRound(t, round)...)
 	}
-	p.report(t, results)
+	p.report(t, r.bed, results)
 	p.checkAccessLog(t, r.bed, results)
 }
 
-func (p plan) report(t *testing.T, results []result) {
+func (p plan) report(t *testing.T, bed *testbed.Bed, results []result) {
 	counts := map[string]int{}
 	for _, r := range results {
 		d := r.difference()
@@ -104,7 +104,7 @@ func (p plan) report(t *testing.T, results []result) {
 		}
 		counts[string(d)]++
 		if d != same && counts[string(d)] <= max(*shownFlag, 1) {
-			t.Errorf("%s: %s", d, p.describe(r))
+			t.Errorf("%s: %s%s", d, p.describe(r), r.logLines(bed))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {

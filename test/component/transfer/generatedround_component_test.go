@@ -77,7 +77,7 @@ func (r *runner) runRound(t *testing.T, scenarios []scenario) []result {
 		control.FailsOnce = false // only a proxy retries
 		done.Go(func() { results[i].direct = r.act(t.Context(), control, direct, cue{func() {}, triggered}) })
 	}
-	ready.Wait()
+	awaitStart(t, &ready)
 	from := time.Since(start)
 	if event != noEvent {
 		r.bed.Trigger(event)
@@ -88,6 +88,20 @@ func (r *runner) runRound(t *testing.T, scenarios []scenario) []result {
 	t.Logf("%d exchanges in %.0f s; %s from %.0f to %.0f s, when %d had ended",
 		len(scenarios), time.Since(start).Seconds(), event, from.Seconds(), at.Seconds(), before)
 	return results
+}
+
+// awaitStart gives up before the exchanges time out, so that the one that hangs is the only one to fail.
+func awaitStart(t *testing.T, ready *sync.WaitGroup) {
+	started := make(chan struct{})
+	go func() {
+		ready.Wait()
+		close(started)
+	}()
+	select {
+	case <-started:
+	case <-time.After(exchangeTimeout / 2):
+		t.Error("an exchange has not reached its server")
+	}
 }
 
 // cue orders an exchange and the event of its round.
