@@ -59,6 +59,7 @@ func draw(seed uint64, index int, event testbed.Event) scenario {
 	s.Close = s.http1() && g.percent(40)
 	s = g.withOrder(s)
 	s = g.withEnding(s)
+	s = withoutLateTrailers(s)
 	s = g.withPaces(s)
 	s = g.withStart(s)
 	return g.withStalledEnd(s)
@@ -202,6 +203,18 @@ func (g generator) withEnding(s scenario) scenario {
 	s.CutAt = g.offset(s.Response.Size - 1)
 	if s.Ending == exchange.UploadAborted {
 		s.CutAt = g.offset(s.Request.Size - 1)
+	}
+	return s
+}
+
+// withoutLateTrailers avoids trailers that can cross the server's reset of their stream. Go's HTTP/2 server answers
+// them by closing the connection, which other exchanges share behind a proxy.
+func withoutLateTrailers(s scenario) scenario {
+	serverResets := s.Ending == exchange.ServerAborts || s.Ending == exchange.ServerDies
+	endsFirst := s.Order == exchange.Early || s.Order == exchange.Duplex && serverResets
+	mayUseHTTP2 := s.route.Backend == testbed.H2C || s.protocol == exchange.HTTP2
+	if endsFirst && mayUseHTTP2 && s.Request.Framing == exchange.Trailers {
+		s.Request.Framing = exchange.Chunks
 	}
 	return s
 }
