@@ -109,7 +109,8 @@ function envoy_on_response(handle)
   end
   local page = handle:filterContext():get(key)
   local fetched, body
-  local held = page.cluster and (tonumber(handle:headers():get("content-length") or "") or 0) <= max_held_bytes
+  local length = tonumber(handle:headers():get("content-length") or "") or 0
+  local held = page.cluster and length <= max_held_bytes
   if held then
     local original = handle:body() -- a script cannot replace the chunks that arrive during its call
     if not original and handle:trailers() then
@@ -122,7 +123,6 @@ function envoy_on_response(handle)
     return
   end
   local headers = handle:headers()
-  local may_stay_empty = not held and (headers:get("trailer") or headers:get("transfer-encoding"))
   if fetched and page.whole then
     replace_headers(headers, fetched, page.whole.kept)
   else
@@ -135,14 +135,14 @@ function envoy_on_response(handle)
     headers:replace(":status", page.status)
   end
   headers:replace("content-length", #body)
-  if may_stay_empty then
-    headers:remove("content-length")
-  end
   if saved.request.method == "HEAD" then
     return
   elseif held then
     handle:body(true):setBytes(body)
   else
+    if length == 0 then -- only trailers may follow, and the client would wait for the page
+      headers:remove("content-length")
+    end
     replace_chunks(handle, body)
   end
 end

@@ -186,7 +186,7 @@ func (w *settingsRig) invalidPolicies() {
 
 // pageService returns the Service "pages", which also serves errors of any size.
 func (w *settingsRig) pageService() string {
-	s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
 		code, _ := strconv.Atoi(q.Header.Get("X-Code"))
 		out.Header().Set("Content-Type", "text/html")
 		out.Header()["Trailer"] = q.Header["Announce"]
@@ -202,14 +202,20 @@ func (w *settingsRig) pageService() string {
 		}
 		_, _ = fmt.Fprint(out, "page for ", q.Header.Get("X-Route-Name"), q.Header.Get("X-Original-Uri"), q.Header.Get("X-Format"), q.Header.Get("Cookie"))
 	}))
+	s.Config.Protocols = new(http.Protocols)
+	s.Config.Protocols.SetHTTP1(true)
+	s.Config.Protocols.SetUnencryptedHTTP2(true)
+	s.Start()
 	w.t.Cleanup(s.Close)
-	return service("pages", "http", s.Listener.Addr().(*net.TCPAddr).Port, ready)
+	at := s.Listener.Addr().(*net.TCPAddr).Port
+	return service("pages", "http", at, ready) + service("pages-h2c", "kubernetes.io/h2c", at, ready)
 }
 
 func (w *settingsRig) errorPages() {
 	const pages = `errorPages: [{codes: [404], body: "100% gone"}, {codes: [401, 403, 404, 413, 429, 503, 504], backendRef: {name: pages, port: 80}}]`
 	w.use(w.pageService(), routeWith("app", "echo", pages+", maxRequestBodyKiB: 1, compression: {algorithms: [Gzip], minBytes: 1}"),
-		routeWith("sized", "pages", pages), routeWith("empty", "empty", pages), routeWith("silent", "echo", pages+", timeouts: {idle: 100ms}"),
+		routeWith("sized", "pages", pages), routeWith("framed", "pages-h2c", pages),
+		routeWith("empty", "empty", pages), routeWith("silent", "echo", pages+", timeouts: {idle: 100ms}"),
 		routeWith("limited", "echo", pages+", rateLimits: [{requests: 1, unit: Hour, per: ClientAddress}]"),
 		routeWith("office", "echo", pages), policyFor("AuthPolicy", "HTTPRoute", "office", "clientIP: {allow: [192.0.2.0/24]}"),
 		routeWith("down", "echo", "errorPages: [{codes: [503], backendRef: {name: empty, port: 80}}]"),
@@ -226,10 +232,8 @@ func (w *settingsRig) errorPages() {
 		w.expect("GET sized /", "503 page for sized/", "x-code", "503", "size", size)
 	}
 	w.expect("GET sized /", "404 100% gone", "x-code", "404", "size", "3000000")
-	for _, code := range []string{"404", "503"} { // a page would crash Envoy
-		w.expect("GET sized /", code+" ", "x-code", code, "only-trailers", "yes")
-		w.expect("GET sized /", code+" ", "x-code", code, "only-trailers", "yes", "announce", "Digest")
-	}
+	w.errorsWithoutABody("sized")
+	w.errorsWithoutABody("framed")
 	w.expect("POST app / "+strings.Repeat("x", 2000), "413 page for app/")
 	w.expect("POST empty / "+strings.Repeat("x", 100_000), "503 page for empty/")
 	w.expect("GET silent /", "504 page for silent/", "echo-delay", "20s")
@@ -238,6 +242,23 @@ func (w *settingsRig) errorPages() {
 	w.expect("GET missing /", "503 spare", "echo-status", "503")
 	if h := w.expect("GET limited /", "429 page for limited/"); h.Get("Retry-After") == "" {
 		w.t.Errorf("got headers %v, want Retry-After", h)
+	}
+}
+
+// errorsWithoutABody repeats no request with trailers, because a page for its response would crash Envoy.
+func (w *settingsRig) errorsWithoutABody(host string) {
+	request := "GET " + host + " /"
+	h := w.expect(request, "404 100% gone", "x-code", "404", "size", "0")
+	if h.Get("Content-Length") != "9" {
+		w.t.Errorf("%s: got headers %v, want the page's length", host, h)
+	}
+	for _, code := range []string{"404", "503"} {
+		for _, header := range []string{"announce", "ignore"} {
+			got, _ := w.call(port, request, "x-code", code, "only-trailers", "yes", header, "Digest")
+			if got != code+" " {
+				w.t.Errorf("%s, %s trailers: got %q, want an empty %s", host, header, got, code)
+			}
+		}
 	}
 }
 
