@@ -58,7 +58,9 @@ func (p Pod) Direction() string {
 
 // ConnectionLogs returns the access loggers for a TCP proxy. The proxy must also log when it has connected.
 func (p Pod) ConnectionLogs() ([]*accesslogv3.AccessLog, error) {
-	return p.telemetry(true).accessLogs()
+	t := p.telemetry(true)
+	t.addCloseReason()
+	return t.accessLogs()
 }
 
 // telemetry reports the pod's ServiceAccount as the OpenTelemetry service. Only the outbound side knows

@@ -36,6 +36,7 @@ func (s Stream) telemetry() telemetry {
 // ConnectionLogs returns the access loggers of a TCP proxy, which must also log when it has connected.
 func (s Stream) ConnectionLogs() ([]*accesslogv3.AccessLog, error) {
 	t := s.telemetry()
+	t.addCloseReason()
 	t.add("route", "aether.route", s.Route)
 	t.add("client_address", "client.address", "%FILTER_STATE("+StreamClientKey+":PLAIN)%")
 	t.logBody = "TCP " + s.Route + " %RESPONSE_FLAGS%"
@@ -50,8 +51,6 @@ func (s Stream) SessionLogs() ([]*accesslogv3.AccessLog, error) {
 	for _, name := range []string{"bytes_received", "bytes_sent", "datagrams_received", "datagrams_sent"} {
 		t.add(name, "aether."+name, "%DYNAMIC_METADATA(udp.proxy.session:"+name+")%")
 	}
-	delete(t.fields, closeReasonField)
-	delete(t.attributes, closeReasonAttribute)
 	t.logBody = "UDP %UPSTREAM_HOST%"
 	t.podTags, t.live = nil, liveTags{}
 	return t.accessLogs()

@@ -12,9 +12,6 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
-// These tell why Envoy itself has ended a TCP stream, for which it sets no response flag.
-const closeReasonField, closeReasonAttribute = "close_reason", "envoy.local_close_reason"
-
 // telemetry describes the access logs, spans and per-pod metrics of one connection manager or TCP proxy.
 type telemetry struct {
 	key       string // suffix of the runtime keys
@@ -97,7 +94,6 @@ func (t *telemetry) addCommon() {
 	if t.tcp {
 		t.logBody = "TCP %DOWNSTREAM_LOCAL_ADDRESS% %RESPONSE_FLAGS%"
 		t.add("protocol", "network.transport", "tcp")
-		t.add(closeReasonField, closeReasonAttribute, "%DOWNSTREAM_LOCAL_CLOSE_REASON%")
 		t.add("bytes_received", "aether.bytes_received", "%BYTES_RECEIVED%")
 		t.add("bytes_sent", "aether.bytes_sent", "%BYTES_SENT%")
 		return
@@ -132,3 +128,8 @@ func (t telemetry) requestPath() string {
 // protocolVersion formats the HTTP version without the "HTTP/" prefix, as the semantic conventions
 // require.
 const protocolVersion = `%CEL(request.protocol == 'HTTP/2' ? '2' : request.protocol == 'HTTP/3' ? '3' : request.protocol == 'HTTP/1.0' ? '1.0' : '1.1')%`
+
+// addCloseReason logs why Envoy itself has ended a TCP stream, for which it sets no response flag.
+func (t *telemetry) addCloseReason() {
+	t.add("close_reason", "envoy.local_close_reason", "%DOWNSTREAM_LOCAL_CLOSE_REASON%")
+}
