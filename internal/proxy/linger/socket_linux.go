@@ -59,9 +59,14 @@ func (d descriptor) wantsReset() bool {
 }
 
 // isHalfClosed reports whether one side has ended its direction. Only Envoy's TCP proxy does that before it closes.
-func (d descriptor) isHalfClosed() bool {
+func (d descriptor) isHalfClosed() bool { return d.state() != unix.BPF_TCP_ESTABLISHED }
+
+func (d descriptor) state() uint8 {
 	info, err := unix.GetsockoptTCPInfo(int(d), unix.IPPROTO_TCP, unix.TCP_INFO)
-	return err != nil || info.State != unix.BPF_TCP_ESTABLISHED
+	if err != nil {
+		return unix.BPF_TCP_CLOSE
+	}
+	return info.State
 }
 
 func (d descriptor) hasReceived(period time.Duration) bool {
@@ -103,11 +108,15 @@ func (d descriptor) linger(ctx context.Context, upload bool) {
 	}
 }
 
-// endStream closes the socket of a TCP proxy. A stream is complete only after its client's half-close, so one that
-// is open in both directions was cut. Its client gets the queued data and a reset.
+// endStream closes the socket of a TCP proxy. A stream is complete only after its client's half-close, so any other
+// was cut. Its client gets the queued data and a reset.
+//
+// If the kernel takes all of Envoy's buffer at a cut, Envoy queues a FIN behind it. The reset must then overtake both.
 func (d descriptor) endStream(ctx context.Context) {
 	defer d.close()
-	if d.wantsReset() || d.isHalfClosed() {
+	state := d.state()
+	isCut := state == unix.BPF_TCP_ESTABLISHED || state == unix.BPF_TCP_FIN_WAIT1
+	if d.wantsReset() || !isCut {
 		return
 	}
 	_ = unix.SetsockoptLinger(int(d), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // it fails only for invalid arguments

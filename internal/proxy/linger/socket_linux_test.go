@@ -84,6 +84,22 @@ func TestOnlyACutStreamIsReset(t *testing.T) {
 	}
 }
 
+func TestAResetOvertakesTheFINOfACutStream(t *testing.T) {
+	client, server, duplicate := connect(t)
+	var full error
+	for data := make([]byte, 1<<20); full == nil; {
+		_, full = syscall.Write(int(duplicate), data)
+	}
+	must.NoError(t, server.CloseWrite())
+	must.NoError(t, server.Close())
+	duplicate.endStream(t.Context())
+
+	_, err := io.Copy(io.Discard, client)
+	if !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the read ended with %v, want a reset", err)
+	}
+}
+
 func TestAFullTableKeepsNoFurtherSocketOpen(t *testing.T) {
 	client, server, duplicate := connect(t)
 	held := newTable()

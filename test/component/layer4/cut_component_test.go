@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -25,17 +26,18 @@ func TestACutStreamIsReset(t *testing.T) {
 	flood.Serve(t, backend, new(flood.Server))
 	r.apply(t, "cuts", service("endless", "TCP", backend.Addr().(*net.TCPAddr).Port),
 		"{apiVersion: config.aether.io/v1, kind: GatewayParameters, metadata: {name: cuts}, spec: {clients: {idleTimeoutSeconds: 12}}}",
-		strings.Replace(gateway("cuts", listener("tcp", "TCP", port)), "listeners:",
-			"infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: cuts}}, listeners:", 1))
+		gatewayWithParameters("cuts", listener("tcp", "TCP", port)))
 	r.apply(t, "cuts-route", route("TCPRoute", "cut", "cuts/tcp", "endless"))
 	expectReset := func(conn net.Conn, reason string) {
 		t.Helper()
 		r.logged(t, map[string]string{"route": "TCPRoute/default/cut", "close_reason": reason})
+		wait.Until(t, "no FIN waits for the client", func() bool { return !hasQueuedFIN(t, conn) }) // see ADR 0100
 		n, err := io.Copy(io.Discard, conn)
 		if !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("%s: the download ended after %d bytes with %v, want a reset", reason, n, err)
 		}
 	}
+
 	idle := stalledDownload(t, port)
 	expectReset(idle, "tcp_session_idle_timeout")
 
@@ -59,4 +61,12 @@ func stalledDownload(t *testing.T, port int) (conn net.Conn) {
 		return errors.Join(writeErr, readErr)
 	})
 	return conn
+}
+
+// hasQueuedFIN reports whether the other end of a loopback connection is in the state FIN-WAIT-1.
+func hasQueuedFIN(t *testing.T, conn net.Conn) bool {
+	t.Helper()
+	sockets := must.Get(os.ReadFile("/proc/net/tcp"))(t)
+	entry := fmt.Sprintf(":%04X 0100007F:%04X 04 ", conn.RemoteAddr().(*net.TCPAddr).Port, conn.LocalAddr().(*net.TCPAddr).Port)
+	return strings.Contains(string(sockets), entry)
 }

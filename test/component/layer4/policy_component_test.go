@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
-	"strings"
 	"testing"
 
 	"aether.io/aether/test/framework/freeport"
@@ -51,8 +50,7 @@ func (r rig) testTLSSettings(t *testing.T) {
 	ca, port, old := newAuthority(t), freeport.One(t), startServer(t, "old", nil)
 	r.apply(t, "old", old.service(), secret(t, "old", ca.issue(t, "old.test")), route("TLSRoute", "old", "old/tls", "old"),
 		`{apiVersion: config.aether.io/v1, kind: GatewayParameters, metadata: {name: old}, spec: {clients: {tls: {maxVersion: "1.2", curves: [P-384]}}}}`,
-		strings.Replace(gateway("old", listener("tls", "TLS", port, "tls: {mode: Terminate, certificateRefs: [{name: old}]}")), "listeners:",
-			"infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: old}}, listeners:", 1))
+		gatewayWithParameters("old", listener("tls", "TLS", port, "tls: {mode: Terminate, certificateRefs: [{name: old}]}")))
 	state := ca.client(port, "old.test").hold(t, "old").Conn.(*tls.Conn).ConnectionState()
 	if state.Version != tls.VersionTLS12 || state.CurveID != tls.CurveP384 {
 		t.Errorf("the connection uses %s with %s", tls.VersionName(state.Version), state.CurveID)

@@ -112,6 +112,12 @@ func gateway(name string, listeners ...string) string {
 	return object("Gateway", name, "gatewayClassName: aether, listeners: ["+strings.Join(listeners, ", ")+"]")
 }
 
+// gatewayWithParameters refers to the GatewayParameters of the same name.
+func gatewayWithParameters(name, listener string) string {
+	return object("Gateway", name, "gatewayClassName: aether, listeners: ["+listener+
+		"], infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: "+name+"}}")
+}
+
 // listener takes further fields in flow style.
 func listener(name, protocol string, port int, fields ...string) string {
 	return fmt.Sprintf("{name: %s, protocol: %s, port: %d, %s}", name, protocol, port, strings.Join(fields, ", "))

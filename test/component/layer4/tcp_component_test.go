@@ -5,7 +5,6 @@ package layer4_test
 import (
 	"fmt"
 	"net"
-	"strings"
 	"syscall"
 	"testing"
 
@@ -96,8 +95,7 @@ func (r rig) testProxyProtocol(t *testing.T) {
 	apply := func(settings string) {
 		r.apply(t, "proxied", mail.service(), route("TCPRoute", "mail", "proxied/tcp", "mail"),
 			"{apiVersion: config.aether.io/v1, kind: GatewayParameters, metadata: {name: proxied}, spec: {clients: {proxyProtocol: {"+settings+"}}}}",
-			strings.Replace(gateway("proxied", listener("tcp", "TCP", port)), "listeners:",
-				"infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: proxied}}, listeners:", 1))
+			gatewayWithParameters("proxied", listener("tcp", "TCP", port)))
 	}
 	from := func(ip string) client {
 		return client{port: port, header: "PROXY TCP4 " + ip + " 192.0.2.100 40000 25\r\n"}

@@ -128,8 +128,7 @@ func (r rig) testUDPIdleTimeout(t *testing.T) {
 		port, to := freeport.One(t), startResponder(t, name)
 		r.apply(t, name, to.service(), route("UDPRoute", name, name+"/udp", name),
 			fmt.Sprintf("{apiVersion: config.aether.io/v1, kind: GatewayParameters, metadata: {name: %s}, spec: {clients: {udpIdleTimeoutSeconds: %d}}}", name, seconds),
-			object("Gateway", name, "gatewayClassName: aether, listeners: ["+listener("udp", "UDP", port)+
-				"], infrastructure: {parametersRef: {group: config.aether.io, kind: GatewayParameters, name: "+name+"}}"))
+			gatewayWithParameters(name, listener("udp", "UDP", port)))
 		s, response := awaitSession(t, port, name)
 		return to, s, response
 	}
