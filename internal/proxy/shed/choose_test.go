@@ -38,19 +38,18 @@ func TestOrderOfShedding(t *testing.T) {
 		amount  int64
 		want    []socket
 	}{
-		"nothing without an excess":                    {[]socket{paused, upload}, 0, nil},
-		"the client's end frees the backend's too":     {[]socket{itsBackend, paused}, 500 * kib, []socket{paused}},
-		"Envoy resets paused HTTP/2 streams itself":    {[]socket{itsBackend, itsBackend}, mib, nil},
-		"unless their backends' sockets hold too much": {[]socket{unbounded, form}, mib, []socket{form, unbounded}},
-		"a large backend socket ends with its client":  {[]socket{unbounded, paused}, 100 * mib, []socket{paused}},
-		"the longest pause first":                      {[]socket{paused, abandoned}, 1, []socket{abandoned}},
-		"a paused download before a larger fast one":   {[]socket{fast, itsBackend, itsBackend, paused}, 1, []socket{paused}},
-		"a large upload before a small one":            {[]socket{form, upload}, 1, []socket{upload}},
-		"the backend's end of a blocked upload":        {[]socket{itsClient, blocked}, 5 * mib, []socket{blocked}},
-		"never those that hold nothing":                {[]socket{answered, longPoll, pooled}, 100 * mib, nil},
+		"nothing without an excess":                   {[]socket{paused, upload}, 0, nil},
+		"the client's end frees the backend's too":    {[]socket{itsBackend, paused}, 500 * kib, []socket{paused}},
+		"the backend of an HTTP/2 stream comes last":  {[]socket{unbounded, form}, mib, []socket{form, unbounded}},
+		"a large backend socket ends with its client": {[]socket{unbounded, paused}, 100 * mib, []socket{paused}},
+		"the longest pause first":                     {[]socket{paused, abandoned}, 1, []socket{abandoned}},
+		"a paused download before a larger fast one":  {[]socket{fast, itsBackend, itsBackend, paused}, 1, []socket{paused}},
+		"a large upload before a small one":           {[]socket{form, upload}, 1, []socket{upload}},
+		"the backend's end of a blocked upload":       {[]socket{itsClient, blocked}, 5 * mib, []socket{blocked}},
+		"never those that hold nothing":               {[]socket{answered, longPoll, pooled}, 100 * mib, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, _ := choose(weigh(tt.sockets, uploads{}.next(listOf(tt.sockets...)), mib), tt.amount, true)
+			got, _ := choose(weigh(tt.sockets, uploads{}.next(listOf(tt.sockets...))), tt.amount, true)
 			if !slices.Equal(got, tt.want) {
 				t.Errorf("got %+v, want %+v", got, tt.want)
 			}
@@ -84,7 +83,7 @@ func TestStreamsInOneDirectionDoNotCountTheHeapOfOthers(t *testing.T) {
 	const idle = 2000
 	streams := slices.Repeat([]socket{{Port: port, Received: mib, SentAgo: 10}}, 80)
 	for heap, want := range map[int64]int{48 * mib: 0, 130 * mib: len(streams)} {
-		if got := fitToHeap(weigh(streams, uploads{}.next(listOf(streams...)), 0), heap, idle); len(got) != want {
+		if got := fitToHeap(weigh(streams, uploads{}.next(listOf(streams...))), heap, idle); len(got) != want {
 			t.Errorf("with a heap of %d MiB, %d may be closed, want %d", heap/mib, len(got), want)
 		}
 	}
@@ -92,8 +91,17 @@ func TestStreamsInOneDirectionDoNotCountTheHeapOfOthers(t *testing.T) {
 
 func TestBackendSocketsWaitForStreamResets(t *testing.T) {
 	source := socket{Cookie: 1, Memory: 6 * mib, Unread: 6 * mib, Received: 7 * mib}
-	chosen, remaining := choose(weigh([]socket{source}, nil, mib), mib, false)
+	chosen, remaining := choose(weigh([]socket{source}, nil), mib, false)
 	if len(chosen) > 0 || remaining != mib {
 		t.Errorf("chose %+v, and left %d bytes to Envoy", chosen, remaining)
+	}
+}
+
+// Otherwise Envoy would be asked for resets only when there is no time left for them.
+func TestSmallBackendSocketsCountTowardTheLimit(t *testing.T) {
+	source := socket{Memory: 320 * kib, Unread: 320 * kib, Received: mib}
+	got := total(weigh([]socket{source, source}, nil), 0)
+	if got != 640*kib {
+		t.Errorf("two stalled streams count as %d KiB, want 640", got/kib)
 	}
 }

@@ -18,8 +18,6 @@ import (
 const (
 	// shareFactor gives the connections two thirds of the memory that Envoy has to spare.
 	shareFactor = 2
-	// streamDivisor gives the part of the memory for the socket buffers of stalled HTTP/2 downloads.
-	streamDivisor = 4
 
 	refresh   = 10 * time.Second
 	warnEvery = time.Minute
@@ -85,7 +83,7 @@ func (s *Shedder) relieve(ctx context.Context, u pressure.Usage) (pressure.Usage
 		return u, err
 	}
 	s.uploads = s.uploads.next(list)
-	candidates := weigh(list.Sockets, s.uploads, s.limits.Memory/streamDivisor)
+	candidates := weigh(list.Sockets, s.uploads)
 	candidates = fitToHeap(candidates, u.Heap, list.Count)
 	u.Kernel = list.Memory + list.Count*pressure.SocketSize
 	u.Heaviest = total(candidates, u.Heap)

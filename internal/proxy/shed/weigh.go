@@ -29,9 +29,8 @@ func (c candidate) weight() int64 { return c.Memory + c.heap + c.source }
 type direction struct{ blocked, sources []candidate }
 
 // pair returns the candidates. The kernel does not show which two sockets belong together, so each blocked one
-// gets the size of an average source. The remaining sources feed HTTP/2 or HTTP/3 streams. They are included only if
-// they hold more bytes than allowed.
-func (d direction) pair(allowed int64) []candidate {
+// gets the size of an average source. The remaining sources feed HTTP/2 or HTTP/3 streams.
+func (d direction) pair() []candidate {
 	if len(d.sources) == 0 {
 		return d.blocked
 	}
@@ -44,16 +43,15 @@ func (d direction) pair(allowed int64) []candidate {
 		d.blocked[i].source = average
 	}
 	remaining := len(d.sources) - len(d.blocked)
-	if average*int64(remaining) <= allowed {
+	if remaining <= 0 {
 		return d.blocked
 	}
 	sortByRank(d.sources)
 	return append(d.blocked, d.sources[:remaining]...)
 }
 
-// weigh returns the connections that hold memory. streamBytes is the kernel memory that stalled HTTP/2 and HTTP/3
-// downloads may hold, because Envoy normally resets them itself.
-func weigh(sockets []envoyadmin.Socket, bodies uploads, streamBytes int64) (list []candidate) {
+// weigh returns the connections that hold memory.
+func weigh(sockets []envoyadmin.Socket, bodies uploads) (list []candidate) {
 	var up, down direction
 	for i := range sockets {
 		c := candidate{Socket: &sockets[i], heap: bodies.heap(&sockets[i])}
@@ -74,8 +72,8 @@ func weigh(sockets []envoyadmin.Socket, bodies uploads, streamBytes int64) (list
 			list = append(list, c)
 		}
 	}
-	list = append(list, up.pair(0)...)
-	return append(list, down.pair(streamBytes)...)
+	list = append(list, up.pair()...)
+	return append(list, down.pair()...)
 }
 
 // fitToHeap lowers the estimates for unblocked uploads to the part of Envoy's heap that has no other explanation,
