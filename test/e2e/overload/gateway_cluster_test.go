@@ -86,7 +86,7 @@ kind: EndpointSlice
 metadata: {name: shop, labels: {kubernetes.io/service-name: shop}}
 addressType: IPv4
 ports: [{port: %d}]
-endpoints: [{addresses: [127.0.0.1]}]
+endpoints: [{addresses: [%s]}]
 `
 
 func parameters(spec string) string {
@@ -107,23 +107,30 @@ type gateway struct {
 	tls                *tls.Config
 }
 
-// start limits Envoy to memoryLimit, and tells Aether that the limit is declared. others holds further manifests.
+// start tells Aether that the limit is declared, and limits Envoy to that or, if it is 0, to memoryLimit.
+// others holds further manifests.
 func start(t testing.TB, declared int, others ...string) gateway {
 	t.Helper()
 	backend, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must.NoError(t, err)
 	flood.Serve(t, backend, &flood.Server{})
+	return startWith(t, backend.Addr().(*net.TCPAddr), declared, others...)
+}
+
+// startWith is like start for a backend that is already running.
+func startWith(t testing.TB, endpoint *net.TCPAddr, declared int, others ...string) gateway {
+	t.Helper()
 	ca := keypair.Authority(t, "ca", nil)
 	pair := keypair.New(t, &x509.Certificate{DNSNames: []string{host}}, ca)
 	port, plainPort, tcpPort, dir := freeport.One(t), freeport.One(t), freeport.One(t), t.TempDir()
-	text := fmt.Appendf(nil, manifests, port, plainPort, tcpPort, pair.CertPEM(), pair.KeyPEM(t), backend.Addr().(*net.TCPAddr).Port)
+	text := fmt.Appendf(nil, manifests, port, plainPort, tcpPort, pair.CertPEM(), pair.KeyPEM(t), endpoint.Port, endpoint.IP)
 	for _, manifest := range others {
 		text = fmt.Appendf(text, "---\n%s\n", manifest)
 	}
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "all.yaml"), text, 0o600))
 	must.NoError(t, os.WriteFile(filepath.Join(dir, "parameters.yaml"), []byte(parameters("")), 0o600))
 
-	group := memgroup.New(t, memoryLimit)
+	group := memgroup.New(t, max(memoryLimit, declared))
 	in, err := instance.Start(t.Context(), instance.Config{
 		Aetherctl: programs.Path(t, "aetherctl"), Envoy: group.Wrap(t, programs.Envoy(t)),
 		Dir: dir, StateDir: filepath.Join(t.TempDir(), "state"), Args: []string{"--drain=0", fmt.Sprint("--envoy-memory-limit=", declared)},
