@@ -63,21 +63,23 @@ func (r *runner) runRound(t *testing.T, scenarios []scenario) []result {
 	start, event := time.Now(), scenarios[0].event
 	results := make([]result, len(scenarios))
 	triggered := make(chan struct{})
-	var ready, done sync.WaitGroup
+	started := make([]chan struct{}, len(scenarios))
+	var done sync.WaitGroup
 	var ended atomic.Int64
 	for i, s := range scenarios {
 		through, direct := r.bed.Through(s.route), r.bed.Direct(s.route)
 		results[i].scenario = s
-		ready.Add(1)
+		started[i] = make(chan struct{})
+		ready := sync.OnceFunc(func() { close(started[i]) })
 		done.Go(func() {
-			results[i].through = r.act(t.Context(), s, through, cue{sync.OnceFunc(ready.Done), triggered})
+			results[i].through = r.act(t.Context(), s, through, cue{ready, triggered})
 			ended.Add(1)
 		})
 		control := s
 		control.FailsOnce = false // only a proxy retries
 		done.Go(func() { results[i].direct = r.act(t.Context(), control, direct, cue{func() {}, triggered}) })
 	}
-	awaitStart(t, &ready)
+	stuck := awaitStart(t.Context(), started)
 	from := time.Since(start)
 	if event != noEvent {
 		r.bed.Trigger(event)
@@ -85,23 +87,28 @@ func (r *runner) runRound(t *testing.T, scenarios []scenario) []result {
 	before, at := ended.Load(), time.Since(start)
 	close(triggered)
 	done.Wait()
+	for _, i := range stuck {
+		got := results[i]
+		t.Errorf("exchange %d did not reach its server before the event: %s\nthrough: %s%s", got.index, got.scenario, got.through, got.logLines(r.bed))
+	}
 	t.Logf("%d exchanges in %.0f s; %s from %.0f to %.0f s, when %d had ended",
 		len(scenarios), time.Since(start).Seconds(), event, from.Seconds(), at.Seconds(), before)
 	return results
 }
 
-// awaitStart gives up before the exchanges time out, so that the one that hangs is the only one to fail.
-func awaitStart(t *testing.T, ready *sync.WaitGroup) {
-	started := make(chan struct{})
-	go func() {
-		ready.Wait()
-		close(started)
-	}()
-	select {
-	case <-started:
-	case <-time.After(exchangeTimeout / 2):
-		t.Error("an exchange has not reached its server")
+// awaitStart gives up before the exchanges time out, so that only those that hang fail. It returns their positions.
+func awaitStart(ctx context.Context, started []chan struct{}) (stuck []int) {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout/2)
+	defer cancel()
+	for i, ready := range started {
+		exchange.Await(ctx, ready)
+		select {
+		case <-ready:
+		default:
+			stuck = append(stuck, i)
+		}
 	}
+	return stuck
 }
 
 // cue orders an exchange and the event of its round.
@@ -132,13 +139,24 @@ func (r *runner) act(ctx context.Context, s scenario, target testbed.Target, c c
 		exchange.Await(ctx, c.triggered)
 	}
 	if s.held {
-		s.Response.Write.Hold, s.Response.Read.Hold = c.triggered, c.triggered
-	}
-	if s.held && s.arrivesBeforeBody() {
-		s.Request.Write.Hold, s.Request.Read.Hold = c.triggered, c.triggered
+		s = s.heldUntil(c.triggered)
 	}
 	exchange.Pause(ctx, s.delay)
 	return r.run(ctx, client, s.Exchange, c.ready)
+}
+
+// heldUntil extends the pauses until the event. A client's abort can overtake its request, which then never arrives.
+// Its other direction is not held, because the event waits for the end of such an exchange.
+func (s scenario) heldUntil(event <-chan struct{}) scenario {
+	s.Response.Write.Hold = event
+	if s.Ending != exchange.UploadAborted {
+		s.Response.Read.Hold = event
+	}
+	abortsAtOnce := s.Ending == exchange.DownloadAborted && s.CutAt == 0
+	if s.arrivesBeforeBody() && !abortsAtOnce {
+		s.Request.Write.Hold, s.Request.Read.Hold = event, event
+	}
+	return s
 }
 
 // arrivesBeforeBody reports whether the server sees a request whose upload pauses. Otherwise the event and the
