@@ -3,10 +3,12 @@
 package transfer_test
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -38,5 +40,22 @@ func TestTheFirstURLOfAConnectionMayBeLong(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// The same buffer holds a ClientHello, which session tickets and post-quantum keys make long.
+func TestAClientHelloMayBeLong(t *testing.T) {
+	route := testbed.Route{Path: testbed.EgressTLS, Backend: testbed.HTTP1, Transport: testbed.TLS}
+	serve := func(b testbed.Backend) { new(runner).serve(t, b) }
+	to := testbed.Start(t, testbed.Config{Routes: []testbed.Route{route}, Serve: serve}).Through(route)
+	for _, padding := range []int{4_000, 8_000, 14_000} {
+		config := to.TLS.Clone()
+		config.NextProtos = append(slices.Repeat([]string{strings.Repeat("x", 199)}, padding/200), "http/1.1")
+		conn := tls.Client(must.Get(to.Dial(t.Context()))(t), config)
+		err := conn.HandshakeContext(t.Context())
+		if err != nil {
+			t.Errorf("with %d more bytes: %v", padding, err)
+		}
+		_ = conn.Close()
 	}
 }
