@@ -22,6 +22,16 @@ var syscallsScript string
 //go:embed sockets.lua
 var socketsScript string
 
+// smallPagesScript disables transparent huge pages when Envoy loads it. If the allocator releases part of such a page,
+// the container is still charged for all of it. An Envoy without the FFI or without prctl still starts.
+const smallPagesScript = `pcall(function()
+  local PR_SET_THP_DISABLE = 41
+  local ffi = require("ffi")
+  ffi.cdef("int prctl(int option, long value, long, long, long);")
+  ffi.C.prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0)
+end)
+`
+
 // ShedSocket returns the path at which Envoy lists, shares and aborts its sockets.
 func ShedSocket(adminSocket string) string {
 	return filepath.Join(filepath.Dir(adminSocket), "shed.sock")
@@ -30,7 +40,11 @@ func ShedSocket(adminSocket string) string {
 // shedListener returns the listener at ShedSocket, which keeps answering during an overload.
 func (c Config) shedListener() (*listenerv3.Listener, error) {
 	var p wire.Packer
-	script := p.Pack(&luav3.Lua{DefaultSourceCode: wire.Text(syscallsScript + socketsScript)})
+	source := syscallsScript + socketsScript
+	if c.MemoryLimit > 0 {
+		source += smallPagesScript
+	}
+	script := p.Pack(&luav3.Lua{DefaultSourceCode: wire.Text(source)})
 	manager := &hcmv3.HttpConnectionManager{
 		StatPrefix: shedName, CodecType: hcmv3.HttpConnectionManager_HTTP1,
 		RouteSpecifier: &hcmv3.HttpConnectionManager_RouteConfig{RouteConfig: &routev3.RouteConfiguration{}},

@@ -8,7 +8,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -57,5 +59,13 @@ func TestEnvoyAbortsOnlyTheNamedSocket(t *testing.T) {
 	abort(download, 1)
 	if _, err := io.Copy(io.Discard, resp.Body); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the download ended with %v, want a reset", err)
+	}
+}
+
+func TestALimitedEnvoyUsesNoHugePages(t *testing.T) {
+	pid := must.Get(start(t, memoryLimit).PID("envoy"))(t)
+	status := string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))(t))
+	if !strings.Contains(status, "THP_enabled:\t0") {
+		t.Errorf("transparent huge pages are enabled:\n%s", status)
 	}
 }
