@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -25,6 +26,8 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/report"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -146,5 +149,40 @@ func TestWritesSurviveAPIServerFaults(t *testing.T) {
 	waitForWrites(routes)
 	if refused.Load() == 0 || failed.Load() == 0 {
 		t.Errorf("%d requests were throttled and %d failed, want at least one of each", refused.Load(), failed.Load())
+	}
+}
+
+// A misspelling stands for a field of a CRD whose new schema the API server does not use yet.
+func TestClassStatusWaitsForTheSchema(t *testing.T) {
+	r := newRig(t)
+	for name, c := range map[string]struct {
+		unknownFor int64 // writes
+		want       string
+	}{"late": {2, "True True,Gateway"}, "never": {100, "True True,"}} {
+		class := fmt.Sprintf("apiVersion: gateway.networking.k8s.io/v1\nkind: GatewayClass\nmetadata: {name: %s}\nspec: {controllerName: %s}", name, ours)
+		must.Get(r.server.Kubectl(t.Context(), class, "create", "-f", "-"))(t)
+		var writes atomic.Int64
+		config := faulty(t, r.server.Config, func(_ http.ResponseWriter, req *http.Request) bool {
+			if req.Method != http.MethodPut {
+				return false
+			}
+			count := writes.Add(1)
+			if count <= c.unknownFor {
+				body, _ := io.ReadAll(req.Body)
+				req.Body = io.NopCloser(strings.NewReader(strings.ReplaceAll(string(body), "supportedFeatures", "supportedFaetures")))
+			}
+			return false
+		})
+		sink := must.Get(kube.New(kube.Config{Client: config, ControllerName: ours, FieldManager: manager}))(t)
+		desired := report.GatewayClass(1, "", []gatewayv1.SupportedFeature{{Name: "Gateway"}}, nil)
+		for i := range desired.Conditions {
+			desired.Conditions[i].LastTransitionTime.Time = time.Now()
+		}
+		must.Get(sink.Write(t.Context(), status.Document{Key: object.Key{Kind: object.GatewayClass, Name: name}, Generation: 1, Status: desired}))(t)
+
+		got := must.Get(r.server.Kubectl(t.Context(), "", "get", "gatewayclass", name, "--output=jsonpath={.status.conditions[*].status},{.status.supportedFeatures[*].name}"))(t)
+		if got != c.want {
+			t.Errorf("%s: got the conditions and features %q, want %q", name, got, c.want)
+		}
 	}
 }

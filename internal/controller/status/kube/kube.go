@@ -24,6 +24,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/controller/status"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/process/run"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/report"
 )
@@ -32,6 +33,9 @@ const (
 	callTimeout   = 10 * time.Second // per request
 	changeTimeout = 30 * time.Second // per status write, including conflict retries and server-side throttling
 	maxConflicts  = 10               // attempts per status write
+
+	// schemaWait is the pause before another attempt to write a field that the API server does not know yet.
+	schemaWait = 500 * time.Millisecond
 )
 
 // Config configures a Sink. Only the former field manager is optional.
@@ -183,10 +187,19 @@ func (s *Sink) changeWith(ctx context.Context, client rest.Interface, k object.K
 		if object.SemanticEqual(before, now) {
 			return false, nil
 		}
-		err = request(client.Put()).SubResource("status").VersionedParams(&metav1.UpdateOptions{FieldManager: s.managers[0]}, metav1.ParameterCodec).Body(now).Do(ctx).Error()
+		options := &metav1.UpdateOptions{FieldManager: s.managers[0]}
+		// A class's status follows its CRD. An API server can announce a changed CRD before it uses the new schema, and
+		// would drop the new fields. The last attempt accepts that, so that the conditions are written.
+		strict := k.Kind == object.GatewayClass && try < maxConflicts
+		if strict {
+			options.FieldValidation = metav1.FieldValidationStrict
+		}
+		err = request(client.Put()).SubResource("status").VersionedParams(options, metav1.ParameterCodec).Body(now).Do(ctx).Error()
 		switch {
 		case err == nil:
 			return true, nil
+		case strict && apierrors.IsBadRequest(err):
+			_ = run.Sleep(ctx, schemaWait) // the next read reports the end of ctx
 		case !apierrors.IsConflict(err) || try == maxConflicts:
 			return false, fmt.Errorf("write status of %s: %w", k, err)
 		}
