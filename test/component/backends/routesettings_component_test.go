@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"strconv"
 	"strings"
@@ -25,6 +24,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"aether.io/aether/internal/controller/propagation"
+	"aether.io/aether/test/framework/flood"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
 )
@@ -186,7 +186,8 @@ func (w *settingsRig) invalidPolicies() {
 
 // pageService returns the Service "pages", which also serves errors of any size.
 func (w *settingsRig) pageService() string {
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
+	listener := must.Get(net.Listen("tcp", "127.0.0.1:0"))(w.t)
+	flood.Serve(w.t, listener, http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
 		code, _ := strconv.Atoi(q.Header.Get("X-Code"))
 		out.Header().Set("Content-Type", "text/html")
 		out.Header()["Trailer"] = q.Header["Announce"]
@@ -202,12 +203,7 @@ func (w *settingsRig) pageService() string {
 		}
 		_, _ = fmt.Fprint(out, "page for ", q.Header.Get("X-Route-Name"), q.Header.Get("X-Original-Uri"), q.Header.Get("X-Format"), q.Header.Get("Cookie"))
 	}))
-	s.Config.Protocols = new(http.Protocols)
-	s.Config.Protocols.SetHTTP1(true)
-	s.Config.Protocols.SetUnencryptedHTTP2(true)
-	s.Start()
-	w.t.Cleanup(s.Close)
-	at := s.Listener.Addr().(*net.TCPAddr).Port
+	at := listener.Addr().(*net.TCPAddr).Port
 	return service("pages", "http", at, ready) + service("pages-h2c", "kubernetes.io/h2c", at, ready)
 }
 
