@@ -65,7 +65,12 @@ func Run(ctx context.Context, c Config) error {
 	if err := p.WriteBootstrap(); err != nil {
 		return err
 	}
-	if err := p.setupStream(); err != nil {
+	firewall, err := waf.New(waf.Config{Log: c.Log, Registerer: c.Metrics})
+	if err != nil {
+		return err
+	}
+	err = p.setupStream(firewallLoader{Applier: p.secrets, firewall: firewall})
+	if err != nil {
 		return err
 	}
 	if p.drain, err = drain.New(drain.Config{
@@ -78,10 +83,6 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	servers, err := p.servers()
-	if err != nil {
-		return err
-	}
-	firewall, err := waf.New(waf.Config{Log: c.Log, Registerer: c.Metrics})
 	if err != nil {
 		return err
 	}
@@ -129,9 +130,9 @@ func (p *proxy) setupSecrets() []run.Part {
 	return []run.Part{{Name: "local secrets", Run: p.secrets.Run}, {Name: "SPIRE", Run: source.Run}, {Name: "SPIRE health", Run: p.spire.Run}}
 }
 
-func (p *proxy) setupStream() error {
+func (p *proxy) setupStream(applier client.Applier) error {
 	started, live := time.Now(), false
-	c := p.Stream(p.c.Scope, p.secrets)
+	c := p.Stream(p.c.Scope, applier)
 	c.Liveness, c.ExtraChecks = p.Liveness, p.checks
 	if p.spire != nil {
 		c.ExtraChecks = p.spire

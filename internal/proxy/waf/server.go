@@ -56,10 +56,10 @@ type Server struct {
 	requests, matches, seconds *prometheus.CounterVec
 }
 
-// New returns a Server. The first request loads the rules.
+// New returns a Server without loading the rules.
 func New(c Config) (*Server, error) {
 	s := &Server{
-		rules: sync.OnceValues(loadRules), queue: newQueue(runtime.GOMAXPROCS(0)), backlogs: semaphore.NewWeighted(backlogBudget),
+		queue: newQueue(runtime.GOMAXPROCS(0)), backlogs: semaphore.NewWeighted(backlogBudget),
 		log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)), logLimit: rate.Sometimes{Interval: logInterval},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "aether_firewall_requests_total",
@@ -72,6 +72,7 @@ func New(c Config) (*Server, error) {
 			Name: "aether_firewall_evaluation_seconds_total", Help: "Time that the firewall spent on evaluating rules.",
 		}, []string{"route_namespace"}),
 	}
+	s.rules = sync.OnceValues(s.loadAndLog)
 	if c.Registerer == nil {
 		return s, nil
 	}
@@ -82,6 +83,20 @@ func New(c Config) (*Server, error) {
 		}
 	}
 	return s, nil
+}
+
+// Load returns once the rules are loaded. Without it, the first request waits for them. If they cannot be loaded, each
+// request reports the error.
+func (s *Server) Load() { _, _ = s.rules() }
+
+func (s *Server) loadAndLog() (ruleSet, error) {
+	started := time.Now()
+	rules, err := loadRules()
+	if err != nil {
+		return rules, err
+	}
+	s.log.Info("loaded the firewall's rules", logkey.Duration, time.Since(started))
+	return rules, nil
 }
 
 // Process decides about one request. Envoy lets a request pass if its stream ends without an error, so Process

@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -29,6 +31,7 @@ func TestFirewall(t *testing.T) {
 	defer h1.CloseIdleConnections()
 	defer h2.CloseIdleConnections()
 	defer h3.Close()
+	t.Run("loading", r.checkLoading)
 	t.Run("HTTP1", func(t *testing.T) { r.checkDecisions(t, h1, "http://"+r.plain, 4<<20) })
 	t.Run("HTTP2", func(t *testing.T) { r.checkDecisions(t, h2, "https://"+r.secure, 4<<20) })
 	t.Run("HTTP3", func(t *testing.T) { r.checkDecisions(t, h3, "https://"+r.secure, 4<<20) })
@@ -39,6 +42,24 @@ func TestFirewall(t *testing.T) {
 	t.Run("reports", func(t *testing.T) { r.checkReports(t, h1) })
 	t.Run("a skipped processor", func(t *testing.T) { r.checkSkippedProcessor(t, h1) })
 	t.Run("outage", func(t *testing.T) { r.checkOutage(t, h1) })
+}
+
+// checkLoading runs before any request. The restarted proxy restores its routes, and receives no change of them.
+func (r *rig) checkLoading(t *testing.T) {
+	event := regexp.MustCompile(`loaded the firewall's rules|\bReady\b`)
+	events := func() []string {
+		return slices.Compact(event.FindAllString(string(must.Get(os.ReadFile(r.State.Log("proxy")))(t)), -1))
+	}
+	const start = "loaded the firewall's rules, Ready"
+	expect := func(want string) {
+		wait.For(t, "the proxy's log", func() error {
+			got := strings.Join(events(), ", ")
+			return wait.Expect(got == want, "got %q, want %q", got, want)
+		})
+	}
+	expect(start)
+	must.Get(r.Signal("proxy", syscall.SIGKILL))(t)
+	expect(start + ", " + start)
 }
 
 func (r *rig) checkDecisions(t *testing.T, client http.RoundTripper, origin string, uploadBytes int) {
