@@ -3,8 +3,10 @@
 package upgrade_test
 
 import (
+	"fmt"
 	"net"
 	"net/http"
+	"strings"
 
 	"aether.io/aether/test/compat/fixture"
 	"aether.io/aether/test/framework/traffic"
@@ -18,7 +20,22 @@ type protectedRoutes struct{ gateways }
 func (g gateways) createProtectedRoutes() protectedRoutes {
 	g.t.Helper()
 	g.apply(protectedNamespace, fixture.ProtectedRoutes())
+	g.loadFirewalls()
 	return protectedRoutes{g}
+}
+
+// loadFirewalls sends a request through each shared proxy. Version 0.4.0 loads its rules during the first one, which
+// can time out on a busy node. The proxies of this tree get no such help.
+func (g gateways) loadFirewalls() {
+	g.t.Helper()
+	port := g.kubectl("get", system, "service/"+protectedNamespace+"-web-coxswain",
+		fmt.Sprintf("--output=jsonpath={.spec.ports[?(@.port==%d)].targetPort}", fixture.HTTPPort))
+	ips := g.kubectl("get", system, "pods", "--selector=app.kubernetes.io/component=shared-proxy", "--output=jsonpath={.items[*].status.podIP}")
+	for ip := range strings.FieldsSeq(ips) {
+		restricted := net.JoinHostPort(ip, port) + fixture.RestrictedDir
+		denied := g.respondsWith(http.StatusForbidden, new(net.Dialer).DialContext, restricted, fixture.FirewallHost)
+		g.await("the firewall at "+ip+" responds", func() error { return denied.attempt(g.t.Context()) })
+	}
 }
 
 func (p protectedRoutes) start() (flows, map[string]denial) {
