@@ -3,8 +3,8 @@
 package upgrade_test
 
 import (
-	"crypto/sha256"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"os"
 	"path/filepath"
@@ -69,11 +69,12 @@ func (c testCluster) checkPrograms(r release.Release, components ...string) map[
 	return running
 }
 
+// digest is a cheap checksum, because one check reads a gigabyte while the traffic keeps the CPUs busy.
 func (c testCluster) digest(path string) string {
 	c.t.Helper()
 	f := must.Get(os.Open(path))(c.t)
 	defer f.Close()
-	h := sha256.New()
+	h := crc32.NewIEEE()
 	must.Get(io.Copy(h, f))(c.t)
 	return string(h.Sum(nil))
 }
