@@ -46,8 +46,10 @@ func session(ctx context.Context, dial Dial, address, host string) error {
 		if err := echo.WriteText(conn, text, true); err != nil {
 			return fmt.Errorf("send message %d: %w", i, err)
 		}
-		if got, err := echo.ReadText(r); err != nil || got != text {
-			return fmt.Errorf("message %d came back as %q, %w", i, got, err)
+		sent := time.Now()
+		got, err := echo.ReadText(r)
+		if err != nil || got != text {
+			return fmt.Errorf("message %d came back as %q after %s, %w", i, got, time.Since(sent).Round(time.Millisecond), err)
 		}
 		select {
 		case <-ctx.Done():
