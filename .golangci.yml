@@ -148,7 +148,7 @@ linters:
     rules:
       # Only pure packages are denied the clock.
       - linters: [forbidigo]
-        path-except: ^internal/(model|envoy|routing|diagnose)/
+        path-except: ^internal/(model|envoy|routing|diagnose|migrate)/
         text: a pure package has no clock
       # Programs, tools and the harness read their environment and print.
       - linters: [forbidigo]

@@ -18,7 +18,7 @@ const module = "aether.io/aether/"
 // layers lists the top-level folders. A folder imports only itself and the folders before it.
 var layers = []string{
 	"api", "charts",
-	"internal/model", "internal/envoy", "internal/routing", "internal/diagnose",
+	"internal/model", "internal/envoy", "internal/routing", "internal/diagnose", "internal/migrate",
 	"internal/process", "internal/kube", "internal/identity", "internal/source", "internal/discovery",
 	"internal/proxy", "internal/controller", "internal/mesh", "internal/cli",
 	"cmd", "internal/packaging", "test", "tools",
@@ -26,7 +26,7 @@ var layers = []string{
 
 // pure folders must not import impure packages. The linter also denies them the clock.
 var (
-	pure   = []string{"internal/model", "internal/envoy", "internal/routing", "internal/diagnose"}
+	pure   = []string{"internal/model", "internal/envoy", "internal/routing", "internal/diagnose", "internal/migrate"}
 	impure = []string{
 		"log", "os", "net/http", "syscall", "golang.org/x/sys", "google.golang.org/grpc", "k8s.io/client-go", "k8s.io/klog",
 		"github.com/prometheus/client_golang", "go.opentelemetry.io/otel", "go.opentelemetry.io/contrib",

@@ -12,11 +12,11 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/probe"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/compare"
-	"aether.io/aether/internal/source/loader"
 )
 
 // maxURLFileBytes limits the file of --urls.

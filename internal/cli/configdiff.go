@@ -10,10 +10,10 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source/loader"
 )
 
 func configDiffCommand(env Environment) *cobra.Command {

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/source/loader"
 )
 
 // migration holds the options of the migrate command.

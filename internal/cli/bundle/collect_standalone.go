@@ -13,12 +13,12 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/process/version"
 	"aether.io/aether/internal/source/file/watch"
-	"aether.io/aether/internal/source/loader"
 	"aether.io/aether/internal/source/manifest"
 )
 

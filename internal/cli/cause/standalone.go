@@ -8,9 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/diagnose/failure"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source/loader"
 )
 
 // manifests holds the backends in the directory of a standalone instance, by the namespace/name of their Service.

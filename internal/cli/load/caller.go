@@ -6,11 +6,11 @@ import (
 	"errors"
 	"slices"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source/loader"
 )
 
 const callersUnreported = "; callers that a policy cuts off may go unreported"

@@ -14,13 +14,13 @@ import (
 
 	"aether.io/aether/internal/cli/cause"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing"
-	"aether.io/aether/internal/source/loader"
 )
 
 func readCluster(ctx context.Context, i *instance.Instance, o Options) (*Input, error) {

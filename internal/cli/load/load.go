@@ -12,11 +12,11 @@ import (
 
 	"aether.io/aether/internal/cli/cause"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source/loader"
 )
 
 // controllerName is the spec.controllerName of the GatewayClasses that Aether manages.

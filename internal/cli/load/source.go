@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"strings"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/abridge"
-	"aether.io/aether/internal/source/loader"
 )
 
 // Source names the origin of loaded objects.

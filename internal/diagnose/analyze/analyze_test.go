@@ -11,10 +11,10 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source/loader"
 )
 
 // config returns a configuration in which codes of the given scope are reported.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"aether.io/aether/internal/source/loader"
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/test/framework/must"
 )
 

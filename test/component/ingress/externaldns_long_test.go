@@ -13,10 +13,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/source/loader"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/must"
 )

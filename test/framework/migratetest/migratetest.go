@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/diagnose/migrate"
+	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/routing/foreign"
-	"aether.io/aether/internal/source/loader"
 	"aether.io/aether/test/framework/must"
 )
 

@@ -68,7 +68,7 @@ func TestAppliedSettingsNameATestThatSetsThem(t *testing.T) {
 	tests := map[SettingKind]map[string][]string{
 		Annotation:     testLiterals(t, "../../../../test/component/ingress"),
 		ConfigMapKey:   testLiterals(t, "."),
-		ControllerFlag: testLiterals(t, "../../../diagnose/migrate"),
+		ControllerFlag: testLiterals(t, "../../../migrate"),
 	}
 	for _, s := range Catalog() {
 		spelling := `^"` + s.Name + `"$`
