@@ -69,6 +69,12 @@ func checkImport(pkg, importPath string) string {
 		return "a folder imports only earlier folders"
 	case within(pkg, "internal/controller") && within(other, "internal/proxy"):
 		return "the controller never imports the proxy"
+	case within(pkg, "internal/process") && folderOf(other, pure) >= 0 && !within(other, "internal/model"):
+		return "process imports only model"
+	case within(pkg, "internal/source") && within(other, "internal/diagnose"):
+		return "source never imports diagnose"
+	case within(other, "internal/migrate") && !within(pkg, "internal/migrate") && folderOf(pkg, layers) < folderOf("internal/cli", layers):
+		return "only aetherctl converts"
 	case from >= 0 && to >= 0 && from != to:
 		return "components meet only in wiring code"
 	case path.Dir(other) == "internal/routing/route" && pkg != "internal/routing":
@@ -143,6 +149,9 @@ func TestImportRulesDetectViolations(t *testing.T) {
 		"internal/cli":               module + "test/framework/echo",
 		"internal/cli/instance":      "github.com/spf13/cobra",
 		"internal/routing/ingress":   module + "internal/diagnose/analyze",
+		"internal/process/otlpflag":  module + "internal/envoy/check",
+		"internal/source/file":       module + "internal/diagnose/analyze",
+		"internal/mesh/agent":        module + "internal/migrate/istio",
 		"internal/diagnose/trace":    "os",
 		"internal/controller":        module + "internal/proxy/xds",
 		"internal/controller/status": module + "internal/discovery/cache",

@@ -12,10 +12,11 @@ import (
 	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/otlpflag"
 	"aether.io/aether/internal/routing"
 )
@@ -196,7 +197,7 @@ func (a *analysis) report(out io.Writer, in *load.Input) error {
 		fmt.Fprintln(out, summary(list, len(slice.Filter(documents, isManifest)))+caveat(in.Config))
 	}
 	if n := len(slice.Filter(list, a.fails)); n > 0 {
-		return checkError{fmt.Errorf("%s at or above --fail-on %s", printer.Plural(n, "finding"), a.failOn)}
+		return checkError{fmt.Errorf("%s at or above --fail-on %s", plural.Count(n, "finding"), a.failOn)}
 	}
 	return nil
 }
@@ -288,6 +289,6 @@ func summary(list []analyze.Finding, documents int) string {
 	for _, f := range list {
 		count[f.Severity]++
 	}
-	return fmt.Sprintf("%s analyzed: %s, %s, %d info", printer.Plural(documents, "document"),
-		printer.Plural(count[code.Error], "error"), printer.Plural(count[code.Warning], "warning"), count[code.Info])
+	return fmt.Sprintf("%s analyzed: %s, %s, %d info", plural.Count(documents, "document"),
+		plural.Count(count[code.Error], "error"), plural.Count(count[code.Warning], "warning"), count[code.Info])
 }

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing"
 )
 

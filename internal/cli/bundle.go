@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/model/plural"
 )
 
 // bundleOptions holds the options of the bundle command.
@@ -127,7 +128,7 @@ func (o *bundleOptions) run(ctx context.Context, out io.Writer) error {
 
 // printBundle summarizes an index, with one line for each reason why parts are missing.
 func printBundle(w io.Writer, file string, index bundle.Index) {
-	fmt.Fprintf(w, "Wrote %s with %s.\n", file, printer.Plural(len(index.Parts), "part"))
+	fmt.Fprintf(w, "Wrote %s with %s.\n", file, plural.Count(len(index.Parts), "part"))
 	var reasons []string
 	names := map[string][]string{}
 	for _, gap := range index.Missing {

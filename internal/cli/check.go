@@ -12,8 +12,8 @@ import (
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/instance"
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/model/plural"
 )
 
 // checkOptions holds the options of the check command.
@@ -121,7 +121,7 @@ func (o *checkOptions) run(ctx context.Context, out io.Writer) error {
 		err = report.Print(out)
 	}
 	if failed := report.Failures(); err == nil && len(failed) > 0 {
-		return checkError{fmt.Errorf("%s failed; start with %s", printer.Plural(len(failed), "check"), failed[0])}
+		return checkError{fmt.Errorf("%s failed; start with %s", plural.Count(len(failed), "check"), failed[0])}
 	}
 	return err
 }

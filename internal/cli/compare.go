@@ -13,10 +13,10 @@ import (
 
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/loader"
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/probe"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/compare"
+	"aether.io/aether/internal/model/plural"
 )
 
 // maxURLFileBytes limits the file of --urls.
@@ -210,9 +210,9 @@ func (o *comparison) outcome(report compare.Report) error {
 	case s.Same+s.Different == 0:
 		return errors.New("no request could be compared")
 	case s.Different > 0 && o.failOn != "never":
-		return checkError{fmt.Errorf("the responses to %s differ", printer.Plural(s.Different, "request"))}
+		return checkError{fmt.Errorf("the responses to %s differ", plural.Count(s.Different, "request"))}
 	case s.Unknown > 0 && o.failOn == string(compare.Unknown):
-		return checkError{fmt.Errorf("no difference found, but %s; pass --fail-on different to accept that", printer.Plural(s.Unknown, "unknown result"))}
+		return checkError{fmt.Errorf("no difference found, but %s; pass --fail-on different to accept that", plural.Count(s.Unknown, "unknown result"))}
 	}
 	return nil
 }

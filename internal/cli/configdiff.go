@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/plural"
 )
 
 func configDiffCommand(env Environment) *cobra.Command {
@@ -53,7 +54,7 @@ Exit status: 0 if nothing would change, 1 if there are differences, 2 if the com
 				err = printDifference(cmd.OutOrStdout(), d)
 			}
 			if err == nil && len(d.Changes) > 0 {
-				err = checkError{fmt.Errorf("%s", printer.Plural(len(d.Changes), "difference"))}
+				err = checkError{fmt.Errorf("%s", plural.Count(len(d.Changes), "difference"))}
 			}
 			return err
 		},

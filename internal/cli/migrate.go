@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"aether.io/aether/internal/cli/loader"
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -155,7 +155,7 @@ func printMigration(out, stderr io.Writer, result migrate.Result) error {
 		}
 	}
 	if n := result.Errors(); n > 0 {
-		return checkError{fmt.Errorf("the result has %s to resolve before you apply it", printer.Plural(n, "error"))}
+		return checkError{fmt.Errorf("the result has %s to resolve before you apply it", plural.Count(n, "error"))}
 	}
 	return nil
 }

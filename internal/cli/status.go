@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/model/plural"
 )
 
 func statusCommand(env Environment) *cobra.Command {
@@ -88,7 +89,7 @@ Problems affect the exit status only with --check.`,
 				return err
 			}
 			if n := len(found.ProblemLines()); check && n > 0 {
-				return fmt.Errorf("found %s", printer.Plural(n, "problem"))
+				return fmt.Errorf("found %s", plural.Count(n, "problem"))
 			}
 			return nil
 		},

@@ -15,6 +15,7 @@ import (
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/tap"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/process/run"
 )
 
@@ -175,14 +176,14 @@ func (p *tapPrinter) print(b tap.Batch) (done bool, err error) {
 		}
 	}
 	if p.gaps = b.Incomplete; b.Dropped > 0 {
-		p.note("dropped %s that arrived too fast; narrow the tap with --status", printer.Plural(int(b.Dropped), "request"))
+		p.note("dropped %s that arrived too fast; narrow the tap with --status", plural.Count(int(b.Dropped), "request"))
 	}
 	for _, e := range b.Unavailable {
 		p.advise(e.String())
 		p.advise(e.Advice()...)
 	}
 	for _, r := range b.Refused {
-		p.note("refused %s: %s", printer.Plural(int(r.Count), "connection"), r.Cause)
+		p.note("refused %s: %s", plural.Count(int(r.Count), "connection"), r.Cause)
 		p.advise(r.Cause.Advice()...)
 	}
 	for _, r := range b.Requests {

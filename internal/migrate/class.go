@@ -14,8 +14,8 @@ import (
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/ingressnginx"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/key"
 )
 

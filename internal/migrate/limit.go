@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/model/slice"
 )
 
 // maxNamed limits the names in one note.

@@ -11,9 +11,9 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"

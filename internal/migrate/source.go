@@ -12,9 +12,9 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/ingress/expansion"

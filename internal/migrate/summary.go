@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/diagnose/analyze"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/report"
 )

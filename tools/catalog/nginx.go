@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/ingress/nginx"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/version"
 	"aether.io/aether/internal/routing"
 )

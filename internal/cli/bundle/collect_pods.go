@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/parallel"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -64,7 +64,7 @@ func (c *collector) pods(ctx context.Context, name string) error {
 	}
 	c.report(ctx, "events.json", func() (any, []string, error) { return c.events(ctx, list) })
 	c.start(ctx, "pods", func(string) error {
-		slice.ParallelMap(chosen, instance.ParallelReads, func(p corev1.Pod) struct{} {
+		parallel.Map(chosen, instance.ParallelReads, func(p corev1.Pod) struct{} {
 			dir := Name("pods", p.Namespace, p.Name)
 			c.note(ctx, dir, c.pod(ctx, dir, &p))
 			return struct{}{}

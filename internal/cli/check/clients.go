@@ -9,12 +9,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/identity/attest/tokenreview"
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 )
 
 // container returns the container that runs the discovery client. It is empty if the pod has none.
@@ -58,7 +58,7 @@ func checkPods(f *facts, v *verdict, summary string, check func(*pod)) {
 		v.notApplicable("there are no proxy pods")
 		return
 	}
-	v.ok("%s: %s", printer.Plural(len(f.clients.value), "pod"), summary)
+	v.ok("%s: %s", plural.Count(len(f.clients.value), "pod"), summary)
 }
 
 func checkAudience(f *facts, v *verdict) {
@@ -99,7 +99,7 @@ func checkWireVersion(f *facts, v *verdict) {
 	if verified == 0 && len(v.findings) == 0 {
 		unverified(f, v, "no proxy is connected, so the versions have not been compared")
 	}
-	v.ok("%s connected with the controller's wire version", printer.Plural(verified, "pod"))
+	v.ok("%s connected with the controller's wire version", plural.Count(verified, "pod"))
 }
 
 // unverified skips a check that needs a working controller or a connected proxy.

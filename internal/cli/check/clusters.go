@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -65,5 +65,5 @@ func checkClusters(f *facts, v *verdict) {
 	if f.clients.err == nil && !published && len(v.findings) == 0 {
 		v.warn("no registrar publishes the exported Services").fix("check again in 20 s, when the lease of a stopped replica has expired")
 	}
-	v.ok("%s in etcd", printer.Plural(clusters, "cluster"))
+	v.ok("%s in etcd", plural.Count(clusters, "cluster"))
 }

@@ -6,8 +6,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 )
 
 func checkInstallation(f *facts, v *verdict) {
@@ -61,7 +61,7 @@ func checkControllerPods(f *facts, v *verdict) {
 		v.fail("%s has no pods", f.qualified("Deployment", controllerDeployment)).
 			fix("kubectl --namespace %s describe deployment/%s", f.namespace, controllerDeployment)
 	}
-	v.ok("%s running", printer.Plural(len(f.controllers), "controller pod"))
+	v.ok("%s running", plural.Count(len(f.controllers), "controller pod"))
 }
 
 // checkReplicas reports the readiness checks of the running replicas.

@@ -1,9 +1,9 @@
 package check
 
 import (
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/plural"
 )
 
 // checkDenials reports the release's own pods that are on the denial list, and entries that deny nothing.
@@ -27,5 +27,5 @@ func checkDenials(f *facts, v *verdict) {
 	for _, invalid := range document.Invalid {
 		v.warn("key %s of %s denies nothing: %s", invalid.Name, name, invalid.Message).fix("correct or remove the entry")
 	}
-	v.ok("%s, and no proxy, agent or registrar is denied", printer.Plural(list.Len(), "denial"))
+	v.ok("%s, and no proxy, agent or registrar is denied", plural.Count(list.Len(), "denial"))
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/model/plural"
 )
 
 // maxNotice is the earliest warning before a certificate expires. It is shorter than the 30 days at which
@@ -59,7 +59,7 @@ func checkExpiry(f *facts, v *verdict) {
 		check(f.certificates.value[name], gatewayCertificate+name, "renew the certificate; proxies load it without a restart")
 	}
 	svids := checkSVIDs(f, v)
-	v.ok("%s and %s are not close to expiry", printer.Plural(checked, "certificate"), printer.Plural(svids, "SVID"))
+	v.ok("%s and %s are not close to expiry", plural.Count(checked, "certificate"), plural.Count(svids, "SVID"))
 }
 
 // checkSVIDs reports SVIDs that have expired or missed their renewal, and returns the number it checked.

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/infra"
 )
 
@@ -81,7 +81,7 @@ func checkLoadBalancers(f *facts, v *verdict) {
 		}
 	}
 	if n := len(slice.Filter(f.balancers.value, isLoadBalancer)); n > 0 {
-		v.ok("%s with an address", printer.Plural(n, "LoadBalancer Service"))
+		v.ok("%s with an address", plural.Count(n, "LoadBalancer Service"))
 	} else {
 		v.notApplicable("no Gateway has a LoadBalancer Service")
 	}

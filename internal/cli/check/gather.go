@@ -16,8 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/cli/parallel"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -162,5 +162,5 @@ func concurrently(ctx context.Context, steps ...func(context.Context)) {
 
 // each maps the items through f, with at most parallelRequests calls at a time.
 func each[In, Out any](items []In, f func(In) Out) []Out {
-	return slice.ParallelMap(items, parallelRequests, f)
+	return parallel.Map(items, parallelRequests, f)
 }

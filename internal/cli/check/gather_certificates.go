@@ -14,11 +14,11 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/identity/ca"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/deny"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/credential"
 )
 

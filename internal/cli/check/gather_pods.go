@@ -16,10 +16,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/controller/provision/workload"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing/infra"
 )

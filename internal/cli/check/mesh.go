@@ -7,10 +7,10 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 )
 
 const agentDaemonSet = "aether-agent"
@@ -51,7 +51,7 @@ func checkRegistrar(f *facts, v *verdict) {
 			}
 		}
 	}
-	v.ok("%s Ready", printer.Plural(len(pods), "registrar pod"))
+	v.ok("%s Ready", plural.Count(len(pods), "registrar pod"))
 }
 
 func checkPlugin(f *facts, v *verdict) {
@@ -77,7 +77,7 @@ func checkPlugin(f *facts, v *verdict) {
 	if installed == 0 && len(v.findings) == 0 {
 		unverified(f, v, "no agent is Ready")
 	}
-	v.ok("installed on %s", printer.Plural(installed, "node"))
+	v.ok("installed on %s", plural.Count(installed, "node"))
 }
 
 // checkAgents requires a ready agent on every node that has a managed pod.
@@ -113,9 +113,9 @@ func checkAgents(f *facts, v *verdict) {
 	checkDraining(f, v)
 	draining := ""
 	if len(f.draining) > 0 {
-		draining = "; " + printer.Plural(len(f.draining), "old agent") + " draining"
+		draining = "; " + plural.Count(len(f.draining), "old agent") + " draining"
 	}
-	v.ok("%s with managed pods, each with a Ready agent%s", printer.Plural(len(nodes), "node"), draining)
+	v.ok("%s with managed pods, each with a Ready agent%s", plural.Count(len(nodes), "node"), draining)
 }
 
 // checkDraining warns about draining agents whose connections may not follow policy changes.

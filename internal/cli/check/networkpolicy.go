@@ -8,8 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 )
 
 // dnsPort is often allowed to any destination, but is meant for the cluster's DNS, which is never meshed.

@@ -7,9 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 )
 
 const (
@@ -52,7 +52,7 @@ func checkNodes(f *facts, v *verdict) {
 	if count == 0 {
 		v.fail("the cluster has no Linux node that can run an agent").fix("add a Linux node")
 	}
-	v.ok("%s with Linux %s or later and a runtime that loads CNI drop-in files; each agent tests its kernel's nftables support when it starts", printer.Plural(count, "node"), oldestKernel)
+	v.ok("%s with Linux %s or later and a runtime that loads CNI drop-in files; each agent tests its kernel's nftables support when it starts", plural.Count(count, "node"), oldestKernel)
 }
 
 func checkNode(n corev1.Node, v *verdict) {

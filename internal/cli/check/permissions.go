@@ -8,10 +8,10 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"aether.io/aether/internal/cli/slice"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing"
 )
 

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/model/slice"
 )
 
 const platformPage = "docs/reference/mesh-platforms.md"

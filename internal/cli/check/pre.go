@@ -1,8 +1,8 @@
 package check
 
 import (
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 )
 
 const (

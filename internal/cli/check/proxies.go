@@ -5,10 +5,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 )
 
 // works reports whether nothing is known against a client pod. Rejected routes are their owners' problem.
@@ -34,7 +34,7 @@ func checkProxies(f *facts, v *verdict) {
 		case p.connected() && p.seen.Laggard != "":
 			v.warn("has not applied the latest configuration: %s", p.seen.Laggard).about(p.String()).fix(`run "aetherctl get proxies" to see the pending resources`)
 		case p.connected() && len(p.seen.Refused) > 0:
-			v.warn("Envoy rejects %s", printer.Plural(len(p.seen.Refused), "resource")).about(p.String()).fix(`run "aetherctl status" to see the objects that cause it`)
+			v.warn("Envoy rejects %s", plural.Count(len(p.seen.Refused), "resource")).about(p.String()).fix(`run "aetherctl status" to see the objects that cause it`)
 		}
 	}
 	if v.known(f.deployments.err, f.clients.err, f.proxySets.err) {
@@ -52,7 +52,7 @@ func checkProxies(f *facts, v *verdict) {
 		v.notApplicable("there are no proxy pods")
 		return
 	}
-	v.ok("%s Ready and connected", printer.Plural(len(pods), "pod"))
+	v.ok("%s Ready and connected", plural.Count(len(pods), "pod"))
 }
 
 func countPods(d *appsv1.Deployment, pods []*pod) (n int) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/plural"
 )
 
 // Result is the outcome of a check.
@@ -83,7 +84,7 @@ func (r Report) Print(w io.Writer) error {
 			line("", "", "  fix: "+f.Fix)
 		}
 		if c.Omitted > 0 {
-			line("", "", "and "+printer.Plural(c.Omitted, "more finding"))
+			line("", "", "and "+plural.Count(c.Omitted, "more finding"))
 		}
 		for _, why := range c.NotChecked {
 			if why != c.Message {
@@ -92,9 +93,9 @@ func (r Report) Print(w io.Writer) error {
 		}
 		incomplete += min(len(c.NotChecked), 1)
 	}
-	fmt.Fprintf(&b, "\n%d ok, %s, %d failed, %d skipped\n", count[OK], printer.Plural(count[Warning], "warning"), count[Failed], count[Skipped])
+	fmt.Fprintf(&b, "\n%d ok, %s, %d failed, %d skipped\n", count[OK], plural.Count(count[Warning], "warning"), count[Failed], count[Skipped])
 	if incomplete > 0 {
-		fmt.Fprintf(&b, "The result is incomplete: %s could not run in full.\n", printer.Plural(incomplete, "check"))
+		fmt.Fprintf(&b, "The result is incomplete: %s could not run in full.\n", plural.Count(incomplete, "check"))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

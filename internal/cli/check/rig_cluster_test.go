@@ -32,8 +32,8 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/test/cluster/apiserver"
 	"aether.io/aether/test/cluster/build"

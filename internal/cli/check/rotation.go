@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/identity/ca"
+	"aether.io/aether/internal/model/slice"
 )
 
 const (

@@ -3,9 +3,9 @@ package check
 import (
 	"strings"
 
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/plural"
 )
 
 func isSPIREReason(reason string) bool {
@@ -47,5 +47,5 @@ func checkSPIRE(f *facts, v *verdict) {
 	if served == 0 && len(v.findings) == 0 {
 		unverified(f, v, "no agent is Ready")
 	}
-	v.ok("trust domain %s on %s", f.spireTrustDomain, printer.Plural(served, "agent"))
+	v.ok("trust domain %s on %s", f.spireTrustDomain, plural.Count(served, "agent"))
 }

@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
+	"aether.io/aether/internal/model/plural"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/infra"
 )
 
@@ -86,7 +86,7 @@ func checkTrustBundle(f *facts, v *verdict) {
 	}
 	f.clientsKnown(v)
 	v.known(f.deployments.err)
-	v.ok("ConfigMap %s has the CA's root in %s", cakube.BundleName, printer.Plural(len(f.bundles), "namespace"))
+	v.ok("ConfigMap %s has the CA's root in %s", cakube.BundleName, plural.Count(len(f.bundles), "namespace"))
 }
 
 // bundleFault returns why a PEM bundle does not contain the roots, or "".

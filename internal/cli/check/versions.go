@@ -15,8 +15,8 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/charts/crds"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/gatewayapi"
 )

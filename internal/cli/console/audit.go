@@ -47,7 +47,7 @@ func newAudit(r policyaudit.Report) *audit {
 	case r.Result == policyaudit.Denials:
 		a.Verdict = badge{bad, "Enforcement would deny or redirect calls"}
 	case r.Result == policyaudit.Clean && len(r.Entries) > 0:
-		a.Verdict = badge{warning, "No denials, but " + plural(len(r.Entries), "warning")}
+		a.Verdict = badge{warning, "No denials, but " + countOf(len(r.Entries), "warning")}
 	case r.Result == policyaudit.Clean:
 		a.Verdict = badge{good, "Enforcement would have denied nothing"}
 	}
@@ -70,7 +70,7 @@ func (e auditEntry) Badge() badge {
 }
 
 // Times returns the number of calls.
-func (e auditEntry) Times() string { return plural(int(e.Count), "time") }
+func (e auditEntry) Times() string { return countOf(int(e.Count), "time") }
 
 // Rule returns the YAML that allows the calls, or "".
 func (e auditEntry) Rule() (string, error) {

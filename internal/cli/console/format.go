@@ -13,10 +13,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/cli/console/diagram"
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/key"
 )
@@ -25,7 +25,7 @@ import (
 func functions() template.FuncMap {
 	return template.FuncMap{
 		"link": link, "objectLink": objectLink, "backendLink": backendLink, "traceLink": traceLink,
-		"rate": rate, "percent": percent, "latency": latency, "count": count, "plural": plural, "sentence": sentence,
+		"rate": rate, "percent": percent, "latency": latency, "count": count, "plural": countOf, "sentence": sentence,
 		"headline": headline, "fit": diagram.FontSize, "selector": metav1.FormatLabelSelector,
 		"join":  func(list []string) string { return strings.Join(list, ", ") },
 		"some":  func(list []string) string { return strings.Join(abridge.List(list, 3), ", ") },
@@ -101,13 +101,12 @@ func count(n int) string {
 	return fmt.Sprintf("%s,%03d", count(n/1000), n%1000)
 }
 
-func plural(n int, one string) string {
-	_, noun, _ := strings.Cut(printer.Plural(n, one), " ")
-	return count(n) + " " + noun
+func countOf(n int, one string) string {
+	return count(n) + " " + plural.For(n, one)
 }
 
 func daysLeft(end time.Time) string {
-	return plural(int(max(time.Until(end), 0).Hours()/24), "day") + " left"
+	return countOf(int(max(time.Until(end), 0).Hours()/24), "day") + " left"
 }
 
 // sentence capitalizes the first letter of a message that starts with a word of ours.

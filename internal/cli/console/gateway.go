@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing/key"
 )

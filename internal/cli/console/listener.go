@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 )
 
 // listener is a row in the table of a Gateway's listeners.

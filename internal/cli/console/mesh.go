@@ -151,7 +151,7 @@ func (v *meshPage) describePods(pods []Workload, service string) {
 		v.Unmeshed[i].Pods = append(v.Unmeshed[i].Pods, w.Name)
 	}
 	if len(pods) > 0 {
-		v.Pods = fmt.Sprintf("%s in the mesh, %s in strict mode", plural(meshed, "pod"), count(strict))
+		v.Pods = fmt.Sprintf("%s in the mesh, %s in strict mode", countOf(meshed, "pod"), count(strict))
 	}
 	v.Empty = "No call of a Gateway or a meshed pod has been counted in the last 10 s. Callers outside the mesh appear only if they are refused, and " +
 		"requests that a proxy answers itself, such as for a missing backend, appear only for their route."

@@ -75,11 +75,11 @@ func verdict(problems []Problem, complete bool) badge {
 	}
 	switch errors := len(problems) - warnings; {
 	case errors > 0 && warnings > 0:
-		return badge{bad, plural(errors, "error") + " and " + plural(warnings, "warning")}
+		return badge{bad, countOf(errors, "error") + " and " + countOf(warnings, "warning")}
 	case errors > 0:
-		return badge{bad, plural(errors, "error")}
+		return badge{bad, countOf(errors, "error")}
 	case warnings > 0:
-		return badge{warning, plural(warnings, "warning")}
+		return badge{warning, countOf(warnings, "warning")}
 	case complete:
 		return badge{good, "No problems"}
 	}

@@ -12,12 +12,12 @@ import (
 
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/diagnose/failure"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 )
 
 // Problem is a fault and its fix.

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"aether.io/aether/internal/cli/instance"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/diagnose/failure"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 )
 
 // shownRequests is the number of requests that a page keeps.

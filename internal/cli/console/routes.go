@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/hostname"
 )
 

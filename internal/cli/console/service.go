@@ -9,10 +9,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/diagnose/failure"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/key"
 )
 

@@ -11,7 +11,6 @@ import (
 	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/standalone"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/cli/workload"
@@ -20,6 +19,7 @@ import (
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/diagnose/trace"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"

@@ -18,6 +18,7 @@ import (
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/kube/agentpod"
 	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/process/run"
 )
 
@@ -134,7 +135,7 @@ func (c Config) await(ctx context.Context, ended map[types.UID]bool) error {
 			}
 		}
 		if len(remaining) == 0 {
-			fmt.Fprintf(c.Out, "Stopped %s.\n", printer.Plural(len(ended), "pod"))
+			fmt.Fprintf(c.Out, "Stopped %s.\n", plural.Count(len(ended), "pod"))
 			return nil
 		}
 		if time.Now().After(deadline) {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 )
 

@@ -7,7 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/cli/parallel"
+	"aether.io/aether/internal/model/slice"
 )
 
 const (
@@ -55,7 +56,7 @@ func (p *Pool[S]) All() iter.Seq2[string, S] {
 //
 // A pod stops recording unless it is read regularly. The order is therefore the same in each poll, except that sources
 // come first if the end of the previous poll's context left them unread.
-func (p *Pool[S]) Poll(ctx context.Context, parallel int, read func(S) error) error {
+func (p *Pool[S]) Poll(ctx context.Context, limit int, read func(S) error) error {
 	names := p.names()
 	kept := names[:min(len(names), keptConnections)]
 	order := slices.Concat(
@@ -66,7 +67,7 @@ func (p *Pool[S]) Poll(ctx context.Context, parallel int, read func(S) error) er
 		err         error
 		interrupted bool
 	}
-	results := slice.ParallelMap(order, parallel, func(name string) result {
+	results := parallel.Map(order, limit, func(name string) result {
 		s := p.byName[name]
 		if !slices.Contains(kept, name) {
 			defer s.Close()

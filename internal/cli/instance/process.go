@@ -8,8 +8,8 @@ import (
 	"strings"
 	"syscall"
 
+	"aether.io/aether/internal/cli/parallel"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/process/inspect"
 )
@@ -99,7 +99,7 @@ func (i *Instance) QueryProxies(ctx context.Context) ([]ProxyState, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slice.ParallelMap(pods, ParallelReads, func(p remote.Pod) ProxyState {
+	return parallel.Map(pods, ParallelReads, func(p remote.Pod) ProxyState {
 		c := i.Cluster.PodClient(p)
 		defer c.Close()
 		s := ProxyState{Pod: p}

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/fleet"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/model/scope"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -81,7 +81,7 @@ func replicaLines(replicas []fleet.Replica, proxies []fleet.Proxy) []string {
 		served := slice.Filter(proxies, func(p fleet.Proxy) bool { return p.Connected && p.Replica == r.Name })
 		switch {
 		case r.Connected:
-			lines = append(lines, r.Name+": serves "+printer.Plural(len(served), "client"))
+			lines = append(lines, r.Name+": serves "+plural.Count(len(served), "client"))
 		case r.Ready:
 			lines = append(lines, r.Name+": does not report")
 		default:

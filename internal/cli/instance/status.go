@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/cli/instance"
+	"aether.io/aether/internal/cli/parallel"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/suggest"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/mesh/observe"
@@ -85,7 +85,7 @@ func Read(ctx context.Context, cluster *remote.Installation, q Query) (Input, er
 	if len(agents) == 0 {
 		return Input{}, fmt.Errorf("found no agent pods in %s", cluster.Location())
 	}
-	in.Agents = slice.ParallelMap(agents, instance.ParallelReads, func(p remote.Pod) Agent { return readAgent(ctx, cluster, p, q.Namespace) })
+	in.Agents = parallel.Map(agents, instance.ParallelReads, func(p remote.Pod) Agent { return readAgent(ctx, cluster, p, q.Namespace) })
 	in.readNodes(ctx, cluster)
 	if slices.ContainsFunc(in.Agents, Agent.hasFindings) {
 		in.Cluster.Read(ctx, cluster, q.Namespace)

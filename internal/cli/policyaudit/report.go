@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/suggest"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 )
 
 // Result summarizes a Report.

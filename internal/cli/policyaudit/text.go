@@ -11,6 +11,7 @@ import (
 
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/routing/report"
 )
 
@@ -39,13 +40,13 @@ func (r Report) WriteText(w io.Writer) error {
 }
 
 func (r Report) summary() string {
-	warnings := printer.Plural(r.Count(observe.EffectWarning), "warning")
+	warnings := plural.Count(r.Count(observe.EffectWarning), "warning")
 	if r.Result == Clean {
 		length := r.Period.Until.Sub(r.Period.From).Truncate(time.Second)
 		return fmt.Sprintf("Clean: enforcement would have denied nothing in the %s since %s. %s.", length, stamp(r.Period.From), warnings)
 	}
 	return fmt.Sprintf("%s: %d denied, %d redirected, %d unknown, %s, %s.", r.Result,
-		r.Count(observe.EffectDenied), r.Count(observe.EffectRedirected), r.Count(observe.EffectUnknown), warnings, printer.Plural(len(r.Gaps), "gap"))
+		r.Count(observe.EffectDenied), r.Count(observe.EffectRedirected), r.Count(observe.EffectUnknown), warnings, plural.Count(len(r.Gaps), "gap"))
 }
 
 // Describe returns the call as a phrase.
@@ -66,7 +67,7 @@ func (c Call) Describe() string {
 }
 
 func (e Entry) lines() ([]string, error) {
-	seen := fmt.Sprintf("%s, first %s, last %s", printer.Plural(int(e.Count), "time"), stamp(e.First), stamp(e.Last))
+	seen := fmt.Sprintf("%s, first %s, last %s", plural.Count(int(e.Count), "time"), stamp(e.First), stamp(e.Last))
 	if e.Open {
 		seen += ", still open"
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/diagnose/trace"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/routing/report"
 )
 
@@ -32,7 +33,7 @@ func decision(d trace.Decision, all bool) []string {
 	}
 	for i, c := range d.Candidates {
 		if i == maxRules && !all {
-			return append(lines, "  "+Plural(len(d.Candidates)-i, "rule")+" not shown; add --verbose")
+			return append(lines, "  "+plural.Count(len(d.Candidates)-i, "rule")+" not shown; add --verbose")
 		}
 		name, why := candidate(c)
 		lines = append(lines, "  "+name, "    "+why)

@@ -11,6 +11,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/process/inspect"
 	"aether.io/aether/internal/routing/report"
 )
@@ -63,7 +64,7 @@ func (g Gateway) String() string {
 		addresses = append(addresses, a.Value)
 	}
 	for _, l := range g.Status.Listeners {
-		listeners = append(listeners, string(l.Name)+" ("+Plural(int(l.AttachedRoutes), "route")+")")
+		listeners = append(listeners, string(l.Name)+" ("+plural.Count(int(l.AttachedRoutes), "route")+")")
 	}
 	return strings.Join([]string{
 		"Gateway/" + g.Namespace + "/" + g.Name,

@@ -1,7 +1,6 @@
 package printer
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"unicode"
@@ -23,14 +22,6 @@ func OneLine(s string) string {
 		}
 	}
 	return b.String()
-}
-
-// Plural formats a count with a regular noun, as in "1 route" or "2 routes".
-func Plural(n int, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %ss", n, one)
 }
 
 // MaxListed limits the number of names listed in one message.

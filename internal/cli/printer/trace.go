@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/diagnose/trace"
+	"aether.io/aether/internal/model/plural"
 )
 
 // maxCandidates is the number of candidates that [Trace] lists by default.
@@ -92,7 +93,7 @@ func outcome(o trace.Outcome, udp bool) string {
 	case o.Backend != "":
 		text = "forward to " + o.Backend
 		if o.Endpoints > 0 {
-			text += details(Plural(o.Endpoints, "endpoint"))
+			text += details(plural.Count(o.Endpoints, "endpoint"))
 		}
 		text = join(" as ", text, o.Host+o.Path)
 	case o.GRPCStatus != "":
@@ -121,7 +122,7 @@ func candidates(b *strings.Builder, r *trace.Result, all bool) {
 		fmt.Fprintf(b, "  %s\n    %s\n", OneLine(name), OneLine(why))
 	}
 	if hidden := len(r.Candidates) - len(shown); hidden > 0 {
-		fmt.Fprintf(b, "  %s not shown; add --verbose\n", Plural(hidden, "candidate"))
+		fmt.Fprintf(b, "  %s not shown; add --verbose\n", plural.Count(hidden, "candidate"))
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
+	"aether.io/aether/internal/cli/parallel"
 	"aether.io/aether/internal/diagnose/compare"
+	"aether.io/aether/internal/model/plural"
 )
 
 // Defaults of Config.
@@ -45,7 +45,7 @@ type prober struct {
 // Run compares the requests of a plan. If ctx ends, the report is Interrupted, and the remaining requests are unknown.
 func Run(ctx context.Context, c Config, plan *compare.Plan) compare.Report {
 	p := prober{before: c.client(c.Old), after: c.client(c.New), rules: c.Rules}
-	progress, total := cmp.Or(c.Progress, io.Discard), printer.Plural(len(plan.Requests), "request")
+	progress, total := cmp.Or(c.Progress, io.Discard), plural.Count(len(plan.Requests), "request")
 	periodically := rate.Sometimes{Interval: progressInterval} // it also serializes the writes
 	periodically.Do(func() { fmt.Fprintf(progress, "comparing %s\n", total) })
 	var done atomic.Int64
@@ -57,7 +57,7 @@ func Run(ctx context.Context, c Config, plan *compare.Plan) compare.Report {
 		periodically.Do(func() { fmt.Fprintf(progress, "compared %d of %s\n", done.Load(), total) })
 		return result
 	}
-	attempts := slice.ParallelMap(plan.Requests, maxInFlight, func(r compare.Request) attempt {
+	attempts := parallel.Map(plan.Requests, maxInFlight, func(r compare.Request) attempt {
 		a, err := p.compare(ctx, r)
 		if !a.limited {
 			a.result = finish(r, a.result, err)

@@ -10,6 +10,7 @@ import (
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/diagnose/compare"
 	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/model/plural"
 )
 
 // maxHeaderExamples limits the URLs for a header, which often differs in every response.
@@ -23,7 +24,7 @@ func PlanText(plan *compare.Plan) string {
 	}
 	fmt.Fprintln(&b)
 	writeGaps(&b, plan.Gaps)
-	fmt.Fprintf(&b, "%s planned for each address, none sent\n", printer.Plural(len(plan.Requests), "request"))
+	fmt.Fprintf(&b, "%s planned for each address, none sent\n", plural.Count(len(plan.Requests), "request"))
 	return b.String()
 }
 
@@ -113,6 +114,6 @@ func writeSummary(b *strings.Builder, report compare.Report) {
 		fmt.Fprintf(b, "Changing values were not compared: %s.\n", abridge.Names(slices.Compact(varying), printer.MaxListed))
 	}
 	if denied > 0 {
-		fmt.Fprintf(b, "Both addresses denied %s. The responses for authorized clients were not compared.\n", printer.Plural(denied, "request"))
+		fmt.Fprintf(b, "Both addresses denied %s. The responses for authorized clients were not compared.\n", plural.Count(denied, "request"))
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/report"
 )
 

@@ -12,10 +12,10 @@ import (
 
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/cli/workload"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/model/spelling"
 )
 

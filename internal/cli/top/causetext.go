@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/plural"
 )
 
 // finding is the most frequent cause of a row.
@@ -31,7 +32,7 @@ func (r Report) findings() (list []finding) {
 	}
 	for _, row := range r.TCP {
 		if len(row.Causes) > 0 {
-			list = append(list, finding{row.Causes[0], strings.Join(pair(row.Flow), " to ") + ", " + printer.Plural(int(row.Causes[0].Count), "connection")})
+			list = append(list, finding{row.Causes[0], strings.Join(pair(row.Flow), " to ") + ", " + plural.Count(int(row.Causes[0].Count), "connection")})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b finding) int { return cmp.Compare(b.Count, a.Count) })

@@ -13,6 +13,7 @@ import (
 
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -38,7 +39,7 @@ func (r Report) Screen(width, height int) string {
 
 // lines formats the report with at most limit rows in each table, and wraps the causes at width.
 func (r Report) lines(limit, width int) []string {
-	out := []string{fmt.Sprintf("%s  last %.0f s from %s", r.Time.Format(time.TimeOnly), r.WindowSeconds, printer.Plural(r.Sources, "Envoy"))}
+	out := []string{fmt.Sprintf("%s  last %.0f s from %s", r.Time.Format(time.TimeOnly), r.WindowSeconds, plural.Count(r.Sources, "Envoy"))}
 	if len(r.Incomplete) > 0 {
 		out = append(out, section(r.Incomplete, limit, []string{"INCOMPLETE", "REASON"}, func(g instance.Gap) []string { return []string{g.Source, g.Message} })...)
 	}

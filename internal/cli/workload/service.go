@@ -11,8 +11,8 @@ import (
 
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/remote"
-	"aether.io/aether/internal/cli/slice"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 )
 
 // ServicePorts describes the TCP ports of a Service of a cluster. It returns none unless the mesh is known to be enabled.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/model/plural"
 )
 
 // State is the outcome of a batch.
@@ -44,13 +45,13 @@ func (e Entry) String() string {
 
 func (e Entry) subject() string {
 	if e.Start {
-		return fmt.Sprintf("%d %s loaded", len(e.Objects), plural(len(e.Objects), "object", "objects"))
+		return fmt.Sprintf("%d %s loaded", len(e.Objects), plural.For(len(e.Objects), "object"))
 	}
 	return list(e.Objects)
 }
 
 func (e Entry) outcome() string {
-	live := fmt.Sprintf("live in %d %s after %s", e.Proxies, plural(e.Proxies, "proxy", "proxies"), round(e.LiveAfter))
+	live := fmt.Sprintf("live in %d %s after %s", e.Proxies, plural.For(e.Proxies, "proxy"), round(e.LiveAfter))
 	switch e.State {
 	case NoEffect:
 		return "no resource changes"
@@ -84,9 +85,12 @@ func (e Entry) outcome() string {
 func (e Entry) effect() string {
 	verb := "changed"
 	if e.Start {
-		verb = plural(e.Changed, "differs", "differ")
+		verb = "differ"
+		if e.Changed == 1 {
+			verb = "differs"
+		}
 	}
-	s := fmt.Sprintf("%d %s %s", e.Changed, plural(e.Changed, "resource", "resources"), verb)
+	s := fmt.Sprintf("%d %s %s", e.Changed, plural.For(e.Changed, "resource"), verb)
 	if e.Removed > 0 {
 		s += fmt.Sprintf(", %d removed", e.Removed)
 	}
@@ -95,13 +99,6 @@ func (e Entry) effect() string {
 
 // list joins the first three names and counts the rest.
 func list(names []string) string { return abridge.Names(names, 3) }
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
-}
 
 func round(d time.Duration) time.Duration {
 	if d < time.Second {

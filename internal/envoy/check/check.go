@@ -13,29 +13,16 @@ import (
 	"strings"
 	"time"
 	"unicode"
-)
 
-// maxHost is the length of the longest DNS name.
-const maxHost = 253
+	"aether.io/aether/internal/model/dnsname"
+)
 
 // Host checks that host is a lower-case DNS name (RFC 1123) with an optional "*." prefix, or "*".
 func Host(host string) error {
 	if host == "*" {
 		return nil
 	}
-	name := strings.TrimPrefix(host, "*.")
-	if name == "" || len(host) > maxHost {
-		return errors.New("must be 1 to 253 characters long")
-	}
-	for label := range strings.SplitSeq(name, ".") {
-		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' {
-			return fmt.Errorf("label %q: must be 1 to 63 characters long and not start or end with a hyphen", label)
-		}
-		if i := strings.IndexFunc(label, func(r rune) bool { return !isLowerAlphanumeric(r) && r != '-' }); i >= 0 {
-			return fmt.Errorf("label %q: must contain only lower-case letters, digits and hyphens", label)
-		}
-	}
-	return nil
+	return dnsname.Check(host)
 }
 
 func isLowerAlphanumeric(r rune) bool { return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' }

@@ -42,7 +42,7 @@ func FuzzHost(f *testing.F) {
 	}
 	shape := regexp.MustCompile(`^(\*|(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*)$`)
 	f.Fuzz(func(t *testing.T, host string) {
-		if Host(host) == nil && (!shape.MatchString(host) || len(host) > maxHost) {
+		if Host(host) == nil && (!shape.MatchString(host) || len(host) > 253) {
 			t.Errorf("accepted %q", host)
 		}
 	})

@@ -9,7 +9,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
-	"aether.io/aether/internal/diagnose/slice"
+	"aether.io/aether/internal/model/slice"
 )
 
 type loadBalancer struct {

@@ -12,7 +12,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
-	"aether.io/aether/internal/diagnose/slice"
+	"aether.io/aether/internal/model/slice"
 )
 
 const defaultRequestTimeout gatewayv1.Duration = "15s"

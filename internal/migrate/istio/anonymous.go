@@ -8,10 +8,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 )
 
 // This file handles the callers that have no identity in Istio, and get one in Aether.

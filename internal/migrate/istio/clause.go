@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 )
 
 // attribute is a property of a call. Its values are the keys of Istio's conditions.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/diagnose/slice"
+	"aether.io/aether/internal/model/slice"
 )
 
 // checks holds the settings of an AuthPolicy.

@@ -12,9 +12,9 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/key"
 )

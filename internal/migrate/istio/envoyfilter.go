@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/foreign"
 )
 

@@ -10,9 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
 )

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/key"
 )
 

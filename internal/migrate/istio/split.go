@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/hostname"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	configv1 "aether.io/aether/api/config/v1"
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 )
 
 // claimName returns the name of a claim, or a JSON Pointer for a nested one.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"aether.io/aether/internal/envoy/check"
+	"aether.io/aether/internal/model/dnsname"
 )
 
 // DefaultSampleRate is the default fraction of traces that are exported.
@@ -85,8 +85,8 @@ func CheckEndpoint(endpoint string) error {
 	if a, err := netip.ParseAddr(host); err == nil && a.Zone() == "" {
 		return nil
 	}
-	err = check.Host(host)
-	if err == nil && strings.Contains(host, "*") {
+	err = dnsname.Check(host)
+	if strings.Contains(host, "*") {
 		err = errors.New("wildcards are not allowed")
 	}
 	if err != nil {

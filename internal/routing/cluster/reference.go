@@ -1,12 +1,11 @@
 package cluster
 
 import (
-	"strings"
-
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/incremental"
 	"aether.io/aether/internal/routing/key"
@@ -27,19 +26,9 @@ func (t *Clusters) Reference(c *incremental.Node, from Referrer, ref *gatewayv1.
 	case group != "" || kind != "Service":
 		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported; use a Service", n, kind, group)
 	case n.Namespace != open && !t.entries.GrantedToGroup(c, from.Group, from.Kind, from.Namespace, object.Service, n):
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows references from %s in namespace %s", n, n.Namespace, plural(from.Kind), from.Namespace)
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows references from %s in namespace %s", n, n.Namespace, plural.Of(string(from.Kind)), from.Namespace)
 	case ref.Port == nil:
 		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: port is required for a Service", n)
 	}
 	return key.Service{Service: n, Port: uint32(*ref.Port)}, condition.Problem{}
-}
-
-func plural(kind object.Kind) string {
-	if stem, is := strings.CutSuffix(string(kind), "y"); is {
-		return stem + "ies"
-	}
-	if kind == object.Ingress {
-		return "Ingresses"
-	}
-	return string(kind) + "s"
 }

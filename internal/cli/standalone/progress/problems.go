@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/cli/printer"
+	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/process/inspect"
 )
 
@@ -138,7 +139,7 @@ func (n *Printer) reportProblems(at time.Time, statuses statusResponse) {
 	changes := n.problems.update(statuses)
 	for i, v := range changes {
 		if i == maxReported && !n.c.JSON {
-			n.print(line{At: at, Kind: "status", Message: fmt.Sprintf("! %s not shown; run aetherctl status --dir %s to see all", printer.Plural(len(changes)-i, "object"), n.c.Dir)})
+			n.print(line{At: at, Kind: "status", Message: fmt.Sprintf("! %s not shown; run aetherctl status --dir %s to see all", plural.Count(len(changes)-i, "object"), n.c.Dir)})
 			return
 		}
 		mark := ""

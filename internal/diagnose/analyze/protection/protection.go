@@ -9,9 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"aether.io/aether/internal/diagnose/slice"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/podpolicy"

@@ -1,5 +1,4 @@
-// Package slice has the operations on slices that the analysis and the converters share. An empty result is nil, which
-// keeps its field out of a printed object.
+// Package slice has the operations on slices that the standard library lacks.
 package slice
 
 import (
@@ -7,7 +6,12 @@ import (
 	"slices"
 )
 
-// Where returns the items that pass a test.
+// Filter returns a new slice with the items for which keep is true. The result is nil only if items is nil.
+func Filter[T any](items []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
+}
+
+// Where is like [Filter], but an empty result is nil, which keeps its field out of a printed object.
 func Where[T any](list []T, keep func(T) bool) (kept []T) {
 	for _, item := range list {
 		if keep(item) {
