@@ -51,7 +51,7 @@ func (p *Pool[S]) All() iter.Seq2[string, S] {
 	}
 }
 
-// Poll calls read for each source, with at most parallel calls at a time. It returns an error only if there are sources
+// Poll calls read for each source, with at most limit calls at a time. It returns an error only if there are sources
 // and all of them fail. read must return soon after ctx is done.
 //
 // A pod stops recording unless it is read regularly. The order is therefore the same in each poll, except that sources
