@@ -1,5 +1,5 @@
 # CONTRIBUTING.md describes the conventions behind these rules.
-# import_test.go enforces the import rules.
+# test/repo enforces the import rules.
 version: "2"
 
 run:
@@ -156,7 +156,7 @@ linters:
         text: (environment|printing|exits)
       - linters: [forbidigo]
         path: _test\.go$
-        text: (environment|printing|exits|with a deadline|clock) # sleeps: style_test.go
+        text: (environment|printing|exits|with a deadline|clock) # sleeps: test/repo
       # The benchmark polls, and production code does not import go-cmp.
       - linters: [forbidigo]
         path: ^test/bench/

@@ -15,8 +15,8 @@ WITHOUT_CGO := -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
 # The component tests in make test. They need only Envoy, and cover what the demo omits: gRPC and Ingresses.
 SMOKE := -run '^(TestUnaryCalls|TestStandard|TestCertificates|TestDefaults|TestAuthentication)$$' \
   ./test/component/grpcroute ./test/component/ingress
-# These packages start no goroutines, which style_test.go checks. The race detector would only slow their tests down.
-SEQUENTIAL := . ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/diagnose/... ./internal/migrate/... \
+# These packages start no goroutines, which test/repo checks. The race detector would only slow their tests down.
+SEQUENTIAL := ./test/repo ./api/... ./charts/... ./internal/model/... ./internal/routing/... ./internal/diagnose/... ./internal/migrate/... \
   ./internal/envoy/bootstrap ./internal/envoy/mesh ./internal/envoy/route ./internal/envoy/stage \
   ./internal/process/version ./internal/identity/deny ./internal/identity/svid ./internal/discovery \
   ./internal/source/crd/fetch ./internal/source/manifest/... ./internal/source/validate/... \

@@ -1,4 +1,4 @@
-package aether_test
+package repo_test
 
 import (
 	"regexp"
@@ -22,6 +22,7 @@ var extensionPattern = regexp.MustCompile(strings.Join([]string{
 }, "|"))
 
 func TestEnvoyExtensionsAreClassified(t *testing.T) {
+	t.Chdir(repository)
 	const path, metadata = "docs/reference/envoy-extensions.md", "Envoy's source/extensions/extensions_metadata.yaml"
 	page := documents(t, path, ".md")[path]
 	if !strings.Contains(page, "This list is for Envoy "+envoycache.Version+".") {

@@ -1,4 +1,4 @@
-package aether_test
+package repo_test
 
 import (
 	"io/fs"
@@ -12,6 +12,7 @@ import (
 )
 
 func TestDocumentedPackagesExist(t *testing.T) {
+	t.Chdir(repository)
 	pages, err := filepath.Glob("docs/architecture/*.md")
 	if err != nil {
 		t.Fatal(err)
@@ -50,6 +51,7 @@ func hasGoFile(t *testing.T, dir string) bool {
 
 // Users must be able to look up every Aether-specific condition, reason, log field and endpoint.
 func TestReferenceCoversCustomNames(t *testing.T) {
+	t.Chdir(repository)
 	var page []byte
 	for _, name := range []string{"status", "access-logs", "opentelemetry", "endpoints", "metrics"} {
 		text, err := os.ReadFile("docs/reference/" + name + ".md")
@@ -88,6 +90,7 @@ func TestReferenceCoversCustomNames(t *testing.T) {
 }
 
 func TestDocumentedTestsExist(t *testing.T) {
+	t.Chdir(repository)
 	defined := map[string]bool{}
 	definition := regexp.MustCompile(`(?m)^func (Test\w+)\(`)
 	testFiles(t, func(_ string, data []byte) {
@@ -118,6 +121,7 @@ func TestDocumentedTestsExist(t *testing.T) {
 }
 
 func TestDocumentLinksResolve(t *testing.T) {
+	t.Chdir(repository)
 	link := regexp.MustCompile(`\]\(([^)#]*)(?:#([^)]*))?\)`)
 	pages := documents(t, ".", ".md")
 	headings := map[string][]string{}
@@ -144,6 +148,7 @@ func TestDocumentLinksResolve(t *testing.T) {
 
 // Messages and comments send their readers to pages, which must still exist after a move.
 func TestPagesNamedInCodeExist(t *testing.T) {
+	t.Chdir(repository)
 	path := regexp.MustCompile(`\bdocs/[a-z0-9/-]+\.md\b`)
 	found := 0
 	for file, text := range documents(t, ".", ".go", ".yaml", ".yml", ".tpl", ".txt", ".mk") {
@@ -164,6 +169,7 @@ func TestPagesNamedInCodeExist(t *testing.T) {
 
 // Helm 3.14 assumes a Kubernetes version that the charts reject.
 func TestDocumentedHelmTemplatesNameAKubernetesVersion(t *testing.T) {
+	t.Chdir(repository)
 	command := regexp.MustCompile(`helm template \S+ charts/.*`)
 	for page, text := range documents(t, ".", ".md") {
 		for _, line := range command.FindAllString(text, -1) {
@@ -176,6 +182,7 @@ func TestDocumentedHelmTemplatesNameAKubernetesVersion(t *testing.T) {
 
 // Users know versions. They can look up neither a commit nor the goals that the project had.
 func TestUserPagesNameVersions(t *testing.T) {
+	t.Chdir(repository)
 	pages := documents(t, "docs", ".md", ".svg")
 	maps.Copy(pages, documents(t, "README.md", ".md"))
 	maps.Copy(pages, documents(t, "examples", ".md"))

@@ -1,6 +1,6 @@
 //go:build component
 
-package aether_test
+package repo_test
 
 import (
 	"os/exec"
@@ -13,6 +13,7 @@ import (
 
 // A large file is usually a binary committed by accident, and it stays in the history forever.
 func TestNothingLargeIsCommitted(t *testing.T) {
+	t.Chdir(repository)
 	const most = 512 << 10 // bytes
 	programs.Track(t, ".")
 	list, err := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "ls-tree", "-r", "-l", "-z", "HEAD").Output()

@@ -1,4 +1,4 @@
-package aether_test
+package repo_test
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 // A test that sleeps is slow or flaky. Tests that use testing/synctest may sleep, because their clock
 // is simulated.
 func TestNoTestSleepsInRealTime(t *testing.T) {
+	t.Chdir(repository)
 	sleep := []byte("time." + "Sleep(")
 	testFiles(t, func(path string, data []byte) {
 		if bytes.Contains(data, sleep) && !bytes.Contains(data, []byte(`"testing/synctest"`)) {
@@ -26,6 +27,7 @@ func TestNoTestSleepsInRealTime(t *testing.T) {
 // The Makefile selects pod tests by function name and their packages by file name. A test that follows
 // only one of the two conventions would never run.
 func TestPodTestsFollowNamingConvention(t *testing.T) {
+	t.Chdir(repository)
 	name := regexp.MustCompile(`(?m)^func (Test[A-Z]\w*)\(t `)
 	found := 0
 	testFiles(t, func(path string, data []byte) {
@@ -45,6 +47,7 @@ func TestPodTestsFollowNamingConvention(t *testing.T) {
 
 // The Makefile selects component and cluster tests by file name. A tagged test in another file of their package would never run.
 func TestTaggedTestsFollowNamingConvention(t *testing.T) {
+	t.Chdir(repository)
 	for _, tag := range []string{"component", "cluster"} {
 		suffix := "_" + tag + "_test.go"
 		constraint := regexp.MustCompile(`^//go:build ` + tag + `( && linux)?\n`)
@@ -64,6 +67,7 @@ func TestTaggedTestsFollowNamingConvention(t *testing.T) {
 
 // Go's test cache does not see what a subprocess reads, and would report a pass after the tree has changed.
 func TestTestsThatRunGoOrGitTrackTheTree(t *testing.T) {
+	t.Chdir(repository)
 	runs := regexp.MustCompile(`exec\.Command\w*\(.*"(go|git|make)",`)
 	testFiles(t, func(path string, data []byte) {
 		neverCached := bytes.HasPrefix(data, []byte("//go:build cluster")) || strings.HasPrefix(path, "test/framework/programs/")
@@ -75,6 +79,7 @@ func TestTestsThatRunGoOrGitTrackTheTree(t *testing.T) {
 
 // The Makefile tests the packages in SEQUENTIAL without the race detector.
 func TestSequentialPackagesStartNoGoroutines(t *testing.T) {
+	t.Chdir(repository)
 	const makefile = "tools/make/test.mk"
 	joined := bytes.ReplaceAll(must.Get(os.ReadFile(makefile))(t), []byte("\\\n"), nil)
 	patterns := regexp.MustCompile(`(?m)^SEQUENTIAL := (.+)$`).FindSubmatch(joined)
@@ -93,6 +98,7 @@ func TestSequentialPackagesStartNoGoroutines(t *testing.T) {
 
 // A watch that bypasses package relist misses events after an etcd restore.
 func TestKubernetesWatchesUseRelist(t *testing.T) {
+	t.Chdir(repository)
 	const home = "internal/kube/relist/"
 	watches := regexp.MustCompile(`cache\.New\w*(Reflector|Informer)\w*\(|"k8s\.io/client-go/(informers|tools/watch|\w+/\w+informer)\b|/informers/externalversions|\.Watch\(\w+, metav1\.`)
 	found := false
@@ -115,6 +121,7 @@ func TestKubernetesWatchesUseRelist(t *testing.T) {
 
 // make test must pass where user namespaces are disabled.
 func TestUnitTestsCreateNoNamespaces(t *testing.T) {
+	t.Chdir(repository)
 	tagged := regexp.MustCompile(`^//go:build .*\b(component|cluster)\b`)
 	testFiles(t, func(path string, data []byte) {
 		if bytes.Contains(data, []byte(module+"test/framework/netns")) && !tagged.Match(data) {

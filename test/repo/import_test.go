@@ -1,4 +1,4 @@
-package aether_test
+package repo_test
 
 import (
 	"fmt"
@@ -14,6 +14,9 @@ import (
 // This file enforces the import rules in docs/architecture/overview.md. Test files are exempt.
 
 const module = "aether.io/aether/"
+
+// Each test changes to this directory itself. Go's test cache would miss a change in TestMain, and watch the wrong files.
+const repository = "../.."
 
 // layers lists the top-level folders. A folder imports only itself and the folders before it.
 var layers = []string{
@@ -105,6 +108,7 @@ func goList(t *testing.T, args ...string) []string {
 }
 
 func TestImportsFollowTheRules(t *testing.T) {
+	t.Chdir(repository)
 	for _, line := range goList(t, "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...") {
 		fields := strings.Fields(line)
 		pkg, belowRoot := strings.CutPrefix(fields[0], module)
@@ -123,6 +127,7 @@ func TestImportsFollowTheRules(t *testing.T) {
 }
 
 func TestDataPlaneLinksNoKubernetesClient(t *testing.T) {
+	t.Chdir(repository)
 	isClient := func(pkg string) bool { return within(pkg, "k8s.io/client-go") }
 	for _, program := range []string{"aether-proxy", "aether-agent", "aether-cni"} {
 		if deps := goList(t, "-deps", "./cmd/"+program); slices.ContainsFunc(deps, isClient) {
@@ -135,6 +140,7 @@ func TestDataPlaneLinksNoKubernetesClient(t *testing.T) {
 }
 
 func TestOnlyTheProxyLinksTheFirewall(t *testing.T) {
+	t.Chdir(repository)
 	if slices.Contains(goList(t, "-deps", "./cmd/aether-agent", "./cmd/aether-controller", "./cmd/aetherctl"), module+"internal/proxy/waf") {
 		t.Error("the agent, the controller or aetherctl links the firewall")
 	}
