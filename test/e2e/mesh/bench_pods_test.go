@@ -208,7 +208,7 @@ const manyPods = 40
 // added pod that has sent a request.
 func (r rig) memoryPerPod() float64 {
 	before := r.nodeMemory()
-	r.Deploy(app{Name: "many", Node: clientNode, Replicas: manyPods})
+	r.Deploy(app{Name: "many", Node: clientNode, Replicas: manyPods, MilliCPU: 1})
 	address := r.ServiceAddress("server", "80")
 	for pod := range strings.FieldsSeq(r.Kubectl("get", "pods", "--selector=app=many", "--output=jsonpath={.items[*].metadata.name}")) {
 		if _, _, err := (request{dial: r.DialFrom(pod), address: address}).send(r.Context()); err != nil {

@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 
@@ -15,7 +16,7 @@ type App struct {
 	Labels     string // additional pod labels, as YAML flow entries
 	FetchFirst string // a URL that an init container fetches
 	StopDelay  int    // seconds of a preStop hook
-	MilliCPU   int    // CPU request; without one, a busy node can starve the pods for many seconds
+	MilliCPU   int    // CPU request, default 20; without one, a busy node can starve the pods for many seconds
 }
 
 // Restricted is the container field that the restricted Pod Security level requires.
@@ -52,25 +53,22 @@ spec:
           image: ` + release.ProbeImage + `
           args: [app, "8080,9090"]
           ports: [{name: web, containerPort: 8080}]
-          readinessProbe: {httpGet: {port: web}, periodSeconds: 1}
+          readinessProbe: {httpGet: {port: web}, periodSeconds: 1, timeoutSeconds: 5}
           lifecycle: {%[6]s}
-          resources: {%[7]s}
+          resources: {requests: {cpu: %[7]dm}}
           ` + Restricted + `
 `
 
 // Manifest returns the application's objects as YAML.
 func (a App) Manifest() string {
-	first, hook, resources := "", "", ""
+	first, hook := "", ""
 	if a.FetchFirst != "" {
 		first = fmt.Sprintf("{name: first, image: %s, args: [get, %q], %s}", release.ProbeImage, a.FetchFirst, Restricted)
 	}
 	if a.StopDelay > 0 {
 		hook = fmt.Sprintf("preStop: {sleep: {seconds: %d}}", a.StopDelay)
 	}
-	if a.MilliCPU > 0 {
-		resources = fmt.Sprintf("requests: {cpu: %dm}", a.MilliCPU)
-	}
-	return fmt.Sprintf(appManifest, a.Name, a.Node, max(a.Replicas, 1), a.Labels, first, hook, resources)
+	return fmt.Sprintf(appManifest, a.Name, a.Node, max(a.Replicas, 1), a.Labels, first, hook, cmp.Or(a.MilliCPU, 20))
 }
 
 // Deploy creates the applications and waits until their pods are ready.

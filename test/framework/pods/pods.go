@@ -169,7 +169,8 @@ spec:
           image: ` + release.ProbeImage + `
           imagePullPolicy: IfNotPresent
           args: [echo, "8080"]
-          readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
+          readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1, timeoutSeconds: 5}
+          resources: {requests: {cpu: 20m}}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 ---
 apiVersion: v1
