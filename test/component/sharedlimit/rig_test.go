@@ -1,4 +1,4 @@
-//go:build component && long
+//go:build cluster
 
 package sharedlimit_test
 

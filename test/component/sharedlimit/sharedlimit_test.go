@@ -1,4 +1,4 @@
-//go:build component && long
+//go:build cluster && long
 
 package sharedlimit_test
 
