@@ -17,39 +17,40 @@ concurrency:
 
 jobs:
   check:
-    name: ${{ matrix.targets }}
+    name: ${{ matrix.target }}
     strategy:
       fail-fast: false
       matrix:
-        targets: [test, static, docs, unit-and-component, vulncheck]
+        include:
+          - {target: test, cache: plain}
+          - {target: no-race-test, cache: plain}
+          - {target: transfer-test, cache: plain}
+          - {target: race-component-test, cache: race}
+          - {target: race-unit-test, cache: race}
+          - {target: static docs vulncheck, cache: static}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
+      - name: Free disk space
+        run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the compatibility tests build earlier releases
           persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-          cache: false # its cache has one key for all jobs, which compile different packages
-      - uses: actions/cache@v5
-        with:
-          path: |
-            ~/.cache/go-build
-            ~/.cache/aether
-          key: ubuntu-${{ matrix.targets }}-${{ hashFiles('**/go.mod', 'internal/cli/envoycache/pin.go', 'tools/make/*.mk') }}
       - name: Allow user namespaces, for the mesh tests
-        if: contains(matrix.targets, 'unit-and-component')
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: make ${{ matrix.targets }}
+      - uses: ./.github/actions/make
+        with:
+          arguments: --keep-going ${{ matrix.target }}
+          name: ${{ matrix.target }}
+          cache: ${{ matrix.cache }}
 
   cluster:
     name: ${{ matrix.target }}
     strategy:
       fail-fast: false
       matrix:
-        target: [cluster-self-test, apiserver-test, upgrade-test, installed-test, chart-test, short-kernel-test]
+        target: [cluster-self-test, lint-console apiserver-test, upgrade-test, installed-test, chart-test, short-kernel-test]
     uses: ./.github/workflows/cluster.yaml
     with:
       target: ${{ matrix.target }}

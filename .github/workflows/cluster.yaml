@@ -1,12 +1,12 @@
 # This workflow has not been run on GitHub. It has only been checked with actionlint.
-# It runs one make target that needs the test cluster. The other workflows call it.
+# It runs make targets that need the test cluster. The other workflows call it.
 name: Test cluster
 
 on:
   workflow_call:
     inputs:
       target:
-        description: The make target
+        description: The arguments of make
         type: string
         required: true
       minutes:
@@ -31,7 +31,10 @@ jobs:
       options: >-
         --privileged --cgroupns=host --init --volume /tmp --volume /lib/modules:/lib/modules:ro
         --sysctl net.ipv6.conf.all.disable_ipv6=0
+        --volume /usr/local/lib/android:/unused/android --volume /usr/share/dotnet:/unused/dotnet
     steps:
+      - name: Free disk space on the runner
+        run: rm -rf /unused/*/*
       - name: Install Debian packages
         run: apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends python3-pip iproute2 kmod nftables zstd
       - uses: actions/checkout@v6
@@ -40,26 +43,11 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-          cache: false # its cache has one key for all jobs, which compile different packages
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - uses: actions/cache@v5
+      - uses: ./.github/actions/make
         with:
-          path: |
-            ~/.cache/go-build
-            ~/.cache/aether
-          key: debian-${{ inputs.target }}-${{ hashFiles('**/go.mod', 'internal/cli/envoycache/pin.go', 'test/cluster/build/*.go') }}
-      - run: make "$TARGET"
-        env:
-          TARGET: ${{ inputs.target }}
-      - name: Keep the conformance report
-        if: ${{ !cancelled() && hashFiles('.build/conformance/report.yaml') != '' }}
-        uses: actions/upload-artifact@v7
-        with:
-          name: conformance-${{ inputs.target }}
-          path: .build/conformance/report.yaml
-          include-hidden-files: true
+          arguments: ${{ inputs.target }}
+          name: ${{ inputs.target }}
+          cache: cluster
