@@ -1,4 +1,4 @@
-# Aether's build. `make help` lists the targets.
+# Aether's build. `make help` lists the main targets.
 # build, images, dist and install must also work on macOS, which has GNU make 3.81 and no GNU coreutils.
 
 SHELL       := /usr/bin/env bash -euo pipefail
@@ -35,9 +35,13 @@ GENERATED := $(wildcard api/*/v1/*.pb.go api/*/v1/zz_generated.*.go api/*/v1/*/z
              docs/reference/ingress-settings.md docs/reference/ingress-differences.md charts/aether/templates/_kinds.tpl)
 # Files with tests that are too slow for CI. Only long-test runs them.
 LONG_FILES := $(shell grep -rlE '^//go:build.*[ (]long([ )]|$$)' --include='*_test.go' --exclude-dir=.build .)
+LONG       := $(sort $(dir $(LONG_FILES)))
 # The test runner is cached separately, so that running tests does not build the other tools.
 RUNNER    := $(CACHE)/runner/$(notdir $(TOOLS))
-GOTESTSUM := $(RUNNER)/gotestsum --format pkgname --format-hide-empty-pkg --
+# Each stage writes the time and result of its tests to a file in this directory.
+RESULTS   := .build/results
+GOTESTSUM  = $(RUNNER)/gotestsum --format $(if $(filter -v,$(TESTFLAGS)),standard-verbose,pkgname) --format-hide-empty-pkg \
+  --jsonfile-timing-events '$(RESULTS)/$(STAGE)$@.json' --
 TESTFLAGS ?=
 # The targets that use this build bin/ first. test/framework/programs passes it to the tests, and keeps the
 # test cache from answering for them.
@@ -55,21 +59,33 @@ ifneq ($(filter-out source,$(AETHER_KUBERNETES)),)
 $(error KUBERNETES must be "source" or empty)
 endif
 
-.PHONY: help
-help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-19s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+MAIN_TARGETS := demo demo-mesh build install images test check e2e e2e-full format generate docs cluster-up cluster-down clean help-all
+describe      = awk -F ':.*\#\# ' '/^[a-z0-9-]+:.*\#\# / { printf "%-$(1)s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+.PHONY: help help-all
+help: ## list the main targets
+	@for target in $(MAIN_TARGETS); do $(call describe,14) | grep "^$$target "; done
+
+help-all: ## list all targets, including single stages, benchmarks and releases
+	@$(call describe,23) | sort
 
 include $(wildcard tools/make/*.mk)
 
 # The tag keeps the firewall from writing uploads to temporary files.
+BUILD := $(GO) build -tags no_fs_access -ldflags '$(LDFLAGS)'
+
 .PHONY: build
 build: $(EMBEDDED) ## build the programs into bin/ (GOOS and GOARCH cross-compile)
 	@mkdir -p bin && echo "building $(addprefix bin/,$(COMMANDS))"
-	@GOOS=$(GOOS) GOARCH=$(GOARCH) $(GO) build -tags no_fs_access -ldflags '$(LDFLAGS)' -o bin/ $(addprefix ./cmd/,$(COMMANDS))
+	@GOOS=$(GOOS) GOARCH=$(GOARCH) $(BUILD) -o bin/ $(addprefix ./cmd/,$(COMMANDS))
+
+.PHONY: standalone-programs
+standalone-programs:
+	@$(MAKE) build COMMANDS='aether-controller aether-proxy aetherctl'
 
 .PHONY: demo
-demo: build envoy ## run a guided demo in standalone mode (KEEP=1 keeps it running, with its console)
-	@$(GO) build -o .build/demo ./test/demo
+demo: standalone-programs envoy ## run a guided demo in standalone mode (KEEP=1 keeps it running, with its console)
+	@$(GO) build -ldflags -s -o .build/demo ./test/demo
 	@.build/demo $(if $(KEEP),-keep)
 
 .PHONY: demo-mesh
@@ -179,14 +195,15 @@ bench-transfer: build envoy ## part of bench: compare transfers with nginx and t
 
 .PHONY: bench-mesh
 bench-mesh: ## the last part of bench: compare meshed and unmeshed pods (after cluster-up; needs root)
-	$(CLUSTER_TEST) -run '^$$' -bench Mesh -benchtime 1x $(TESTFLAGS) ./test/e2e/mesh
+	$(CLUSTER_PLAIN) -run '^$$' -bench Mesh -benchtime 1x $(TESTFLAGS) ./test/e2e/mesh
 
 .PHONY: envoy
 envoy: $(AETHER_ENVOY) ## download the pinned Envoy into the cache
 	@:
 
 $(CACHE)/envoy/$(ENVOY_VERSION)/envoy:
-	@AETHER_CACHE='$(CACHE)' $(GO) run ./cmd/aetherctl envoy fetch >/dev/null
+	@$(MAKE) build COMMANDS=aetherctl GOOS= GOARCH=
+	@AETHER_CACHE='$(CACHE)' bin/aetherctl envoy fetch >/dev/null
 
 # The test cluster. See test/cluster/README.md.
 WITH_SPIRE := $(if $(SPIRE),-spire)
@@ -226,7 +243,10 @@ CLUSTER_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_cluster_test
 PODS          := $(sort $(dir $(shell find . -name '*_pods_test.go' -not -path './.build/*')))
 # These tests mostly wait for rollouts, so make e2e gives them a second cluster.
 CHART_PODS    := ./test/e2e/chart/
-CLUSTER_TEST  := $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 $(TEST_ARGS) -timeout 30m -tags cluster
+cluster-test   = $(TEST_ENV) GOFLAGS='$(GOFLAGS) -ldflags=-s' $(1) -count=1 $(TEST_ARGS) -timeout 30m -tags cluster
+CLUSTER_TEST   = $(call cluster-test,$(GOTESTSUM))
+# For runs whose output is a table, or is read by another program.
+CLUSTER_PLAIN  = $(call cluster-test,$(GO) test)
 # These packages check that a cluster leaves nothing on the host, so they run one at a time.
 SELF_TESTS    := ./test/cluster/ ./test/cluster/machine/ ./test/cluster/network/
 # This package starts first, so that the others run beside it.
@@ -260,7 +280,7 @@ chart-test: e2e-programs ## e2e stage: run the chart's pod tests on a new cluste
 	@$(call isolated,chart) chart-test-in-namespace
 
 chart-test-in-namespace:
-	@$(call on-new-cluster,pods-test PODS=$(CHART_PODS))
+	@$(call on-new-cluster,pods-test PODS=$(CHART_PODS) STAGE=chart-)
 
 .PHONY: pods-test
 pods-test: cluster-programs console-tools ## run the tests that need Aether's pods (after cluster-up; PODS=packages)
@@ -320,15 +340,15 @@ client-programs: $(CLUSTER)
 	@$(CLUSTER) clients
 
 .PHONY: long-test
-long-test: component-programs client-programs earlier-releases cluster-programs cluster-down ## run the TestLong tests, which are too slow for CI (removes a running test cluster)
-	$(CLUSTER_TEST) -tags long,component,cluster -timeout 90m -p 1 -run '^TestLong' $(TESTFLAGS) $(sort $(dir $(LONG_FILES)))
+long-test: component-programs client-programs earlier-releases cluster-programs cluster-down ## run the TestLong tests, which are too slow for CI (LONG=packages; removes a running test cluster)
+	$(CLUSTER_TEST) -tags long,component,cluster -timeout 90m -p 1 -run '^TestLong' $(TESTFLAGS) $(LONG)
 
-# The revision that the chaos test installs first and upgrades from.
+# The revision that the chaos test installs first and upgrades from. "latest" is the latest release.
 PREVIOUS ?= HEAD~1
 
 .PHONY: chaos
 chaos: build envoy cluster-programs cluster-down ## inject faults under traffic and print the losses (TESTS=regexp, SKIP=regexp, PREVIOUS=revision, KEEP=1; removes a running test cluster)
-	$(CLUSTER_TEST) -v -timeout 90m $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)' -scenarios='$(value TESTS)' -skip-scenarios='$(value SKIP)' $(if $(KEEP),-keep)
+	$(CLUSTER_PLAIN) -v -timeout 90m $(TESTFLAGS) ./test/e2e/chaos -args -previous='$(PREVIOUS)' -scenarios='$(value TESTS)' -skip-scenarios='$(value SKIP)' $(if $(KEEP),-keep)
 
 RUNS   ?= 2
 REPORT ?= test/conformance/report.yaml
@@ -343,7 +363,7 @@ conformance-on-demand: ## run the suite's mesh tests once with mesh.http=on-dema
 	@$(MAKE) conformance RUNS=1 TESTS='^Mesh' VALUES=test/conformance/on-demand.values.yaml
 
 .PHONY: $(CLUSTER)
-$(CLUSTER):
+$(CLUSTER): | $(RUNNER)
 	@mkdir -p $(dir $(CLUSTER)) && $(GO) build -o $(CLUSTER) ./test/cluster/ctl
 	@$(GO) build -ldflags '-s -w' -o $(dir $(CLUSTER)) ./test/cluster/pause ./test/cluster/probe $(if $(PROFILE),./test/cluster/routed)
 

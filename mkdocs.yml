@@ -212,6 +212,7 @@ nav:
       - Development:
           - repository/CONTRIBUTING.md
           - repository/test/cluster/README.md
+          - contributing/testing.md
           - contributing/benchmarks.md
           - contributing/releasing.md
           - contributing/manual.md

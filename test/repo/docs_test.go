@@ -108,13 +108,6 @@ func TestDocumentedTestsExist(t *testing.T) {
 			}
 		}
 	}
-	for file, text := range documents(t, "tools/make", ".mk") { // go test passes if -run matches nothing
-		for _, test := range name.FindAllString(text, -1) {
-			if !defined[test] {
-				t.Errorf("%s runs %s, which no test file defines", file, test)
-			}
-		}
-	}
 	if found == 0 {
 		t.Fatal("found no test names; check the patterns")
 	}

@@ -32,4 +32,4 @@ bench-console: ## time the console with 10,000 routes and 1,000 Services, in sta
 
 .PHONY: bench-console-on-cluster
 bench-console-on-cluster: console-tools
-	$(CLUSTER_TEST) -run '^$$' -bench Console -benchtime 1x $(TESTFLAGS) ./test/e2e/console
+	$(CLUSTER_PLAIN) -run '^$$' -bench Console -benchtime 1x $(TESTFLAGS) ./test/e2e/console

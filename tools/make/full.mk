@@ -1,42 +1,98 @@
-# The schedule of make e2e-full. The long scenarios run in two lanes. On two cores, a third makes tests time out.
+# The shards of make e2e-full. Each target shard-NAME has its own setup, and should take at most 45 minutes on two cores.
+# The nightly workflow runs the same list. See docs/contributing/testing.md.
 
-.PHONY: e2e-full
-e2e-full: ## run e2e and all long scenarios, which test/cluster/README.md lists (takes hours)
-	@$(STAGES) e2e-full-programs -- 'cluster-self-test e2e long-lanes kernel-test chaos-floods'
+ALL_SHARDS := $(shell sed -n 's/^shard-\([a-z0-9-]*\):.*/\1/p' tools/make/full.mk)
+SHARDS     := $(ALL_SHARDS)
+SHARD      := .build/shard
+ifneq ($(filter-out $(ALL_SHARDS),$(SHARDS)),)
+$(error SHARDS names $(filter-out $(ALL_SHARDS),$(SHARDS)), but the shards are: $(ALL_SHARDS))
+endif
 
-# Builds before tests compete for the CPU, and downloads for the isolated lane. e2e gets the conformance suite.
-.PHONY: e2e-full-programs
-e2e-full-programs: e2e-programs earlier-releases
-	@$(MAKE) cluster-programs cluster-packages SPIRE=1 PROFILE=production
-	@$(GO) mod download
+.PHONY: e2e-full e2e-full-status check-shards list-shards $(SHARD) $(addprefix shard-,$(ALL_SHARDS))
+e2e-full: check-shards ## run every test, in shards; a second call runs only what is missing (takes hours; SHARDS='a b')
+	@exec $(SHARD) run $(SHARDS)
 
-# The first lane downloads programs, so it has the host's network. It runs long-test last, which keeps that stage's
-# load away from chaos. The conformance suite has one output directory, so its runs share a lane.
-.PHONY: long-lanes
-long-lanes:
-	@$(STAGES) 'long-installed-test install-test cert-manager-test multi-cluster-test long-test' \
-	  '$(addprefix isolated-,chaos-faults long-pods-stage production-test on-demand-test)'
+e2e-full-status: $(SHARD) ## print the recorded results for this code, and fail unless every shard has passed
+	@$(SHARD) status $(SHARDS)
 
-isolated-%:
-	@$(call isolated,$*) $*
+check-shards: $(SHARD) ## fail if no shard runs a test, or if a pattern matches no test
+	@$(SHARD) check $(ALL_SHARDS)
 
-.PHONY: long-installed-test
-long-installed-test:
-	@$(call on-new-cluster,mesh-upgrade-test database-test lockdown-test node-test demo-mesh spire-test)
+list-shards: ## print the names of the shards
+	@printf '%s\n' $(ALL_SHARDS)
 
-.PHONY: long-pods-stage
-long-pods-stage:
-	@$(call on-new-cluster,long-pods-test)
+$(SHARD):
+	@$(GO) build -o $@ ./test/shard
 
-.PHONY: on-demand-test
+# What CI runs.
+shard-test: test
+shard-check: check
+shard-apiserver: lint-console apiserver-test
+shard-installed: installed-test
+shard-upgrade: upgrade-test chart-test
+
+shard-released: released-test
+shard-cluster: cluster-self-test
+shard-install: install-test
+shard-cert-manager: cert-manager-test
+shard-multi-cluster: multi-cluster-test
+shard-production: production-test
+shard-on-demand: on-demand-test
+
+shard-mesh-upgrade:
+	@$(call on-new-cluster,mesh-upgrade-test)
+shard-applications:
+	@$(call on-new-cluster,database-test lockdown-test demo-mesh)
+shard-nodes:
+	@$(call on-new-cluster,node-test spire-test)
+shard-pods-chart: earlier-releases
+	@$(call on-new-cluster,long-pods-test PODS=$(CHART_PODS))
+shard-pods-other: earlier-releases
+	@$(call on-new-cluster,long-pods-test PODS='$(filter-out $(CHART_PODS),$(PODS))')
+
+# A new package with long tests belongs to long-component or long-other, by its folder.
+LONG_AGENT    := ./test/component/agent/
+LONG_TRANSFER := ./test/component/transfer/
+LONG_UPGRADE  := ./test/compat/ ./test/e2e/upgrade/
+LONG_DIST     := ./test/e2e/dist/
+LONG_REST     := $(filter-out $(LONG_AGENT) $(LONG_TRANSFER) $(LONG_UPGRADE) $(LONG_DIST),$(LONG))
+
+shard-long-agent:
+	@$(MAKE) long-test LONG='$(LONG_AGENT)'
+shard-long-transfer:
+	@$(MAKE) long-test LONG='$(LONG_TRANSFER)'
+shard-long-upgrade:
+	@$(MAKE) long-test LONG='$(LONG_UPGRADE)'
+shard-long-dist:
+	@$(MAKE) long-test LONG='$(LONG_DIST)'
+shard-long-component:
+	@$(MAKE) long-test LONG='$(filter ./test/component/%,$(LONG_REST))'
+shard-long-other:
+	@$(MAKE) long-test LONG='$(filter-out ./test/component/%,$(LONG_REST))'
+
+# Patterns for the names of chaos scenarios. The upgrade starts from a release, because a recorded result must not
+# depend on the parent commit.
+ROLLOUTS := upgraded|rotated|skewed
+FLOODS   := noisy neighbor
+
+shard-chaos-rollouts:
+	@$(MAKE) chaos TESTS='$(ROLLOUTS)' PREVIOUS=latest
+shard-chaos-outages:
+	@$(MAKE) chaos SKIP='$(ROLLOUTS)|$(FLOODS)'
+shard-chaos-floods: chaos-floods
+
+shard-kernel-rules: guest-self-test
+	@$(call on-each-kernel,kernel-rules)
+shard-kernel-mesh-floods: kernel-programs
+	@$(call on-each-kernel,kernel-mesh-floods)
+shard-kernel-gateway-floods: kernel-programs
+	@$(call on-each-kernel,kernel-gateway-floods)
+
+.PHONY: on-demand-test long-installed-test long-pods-stage chaos-faults chaos-floods
 on-demand-test:
 	@trap '$(CLUSTER) down' EXIT; $(MAKE) cluster-down conformance-on-demand
-
-# These scenarios use all the CPU time of a small host, so nothing runs beside them.
-FLOODS := noisy neighbor
-
-.PHONY: chaos-faults chaos-floods
-chaos-faults:
-	@$(MAKE) chaos SKIP='$(FLOODS)'
+long-installed-test: shard-mesh-upgrade shard-applications shard-nodes
+long-pods-stage: shard-pods-chart shard-pods-other
+chaos-faults: shard-chaos-rollouts shard-chaos-outages
 chaos-floods:
 	@$(MAKE) chaos TESTS='$(FLOODS)'

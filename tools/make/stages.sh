@@ -9,9 +9,9 @@
 # failure, because a test's logs can fill the part of the output that a CI system shows.
 set -uo pipefail
 
-logs=$(mktemp -d)
+logs=$(mktemp -d -t aether-stages.XXXXXX)
 results=$logs/results
-trap 'rm -rf "$logs"' EXIT
+trap 'failed || rm -rf "$logs"' EXIT
 
 lane() {
 	local stage began result
@@ -24,7 +24,7 @@ lane() {
 
 clock() { printf '%3d:%02d' $(($1 / 60)) $(($1 % 60)); }
 
-failed() { grep -q 'FAILED$' "$results"; }
+failed() { grep -qs 'FAILED$' "$results"; }
 
 # Prints the first messages of failed tests, or else the end of the log.
 cause() {
@@ -44,7 +44,8 @@ cat "$results"
 printf '%-22s %6s %s\n' total '' "$(clock "$SECONDS")"
 if failed; then
 	for stage in $(awk '/FAILED$/ { print $1 }' "$results"); do
-		cause "$logs/$stage.log" | cut -c1-200 | head -15
+		cause "$logs/$stage.log" | cut -c1-400 | head -15
+		echo "the whole output is in $logs/$stage.log"
 	done
 	exit 1
 fi

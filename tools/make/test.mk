@@ -6,9 +6,9 @@ COMPONENT_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_component_
 LESS_GC   := GOGC=300
 # Many tests wait more than they compute, so more of them run at once than a small machine has cores.
 # All runs have these flags, so that make check finds the results of make test in Go's cache.
-RUN_TESTS := $(TEST_ENV) $(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
+RUN_TESTS  = $(TEST_ENV) $(LESS_GC) $(GOTESTSUM) $(TEST_ARGS) -timeout 20m -p 4 -parallel 4
 # The race detector needs cgo. By default, a binary with the race detector sleeps for a second before it exits.
-RACE_TEST := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(RUN_TESTS) -race -tags component
+RACE_TEST  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(RUN_TESTS) -race -tags component
 # Turns cgo off again for the binaries that tests build, and strips them so that they link faster.
 # Go caches no result of a run with -exec.
 WITHOUT_CGO := -exec "env CGO_ENABLED=0 'GOFLAGS=$(GOFLAGS) -ldflags=-s'"
@@ -26,7 +26,7 @@ SEQUENTIAL := ./test/repo ./api/... ./charts/... ./internal/model/... ./internal
   ./internal/mesh/cleanup ./internal/mesh/launch ./internal/mesh/plan ./internal/mesh/registrar/join ./internal/mesh/sandbox \
   ./internal/cli/console/diagram ./internal/cli/printer ./internal/packaging/oci ./internal/packaging/sbom \
   ./test/bench/plot ./test/cluster/image ./test/cluster/node ./test/cluster/process ./test/component/features/example \
-  ./test/framework/must ./test/framework/programs ./tools/catalog ./tools/crosscheck
+  ./test/framework/must ./test/framework/programs ./tools/catalog ./tools/crosscheck ./test/compat/released ./test/shard
 # Three suites send thousands of generated objects, one set at a time, through the xDS server that the others also use.
 NO_RACE    := $(SEQUENTIAL) ./test/component/fuzz/... ./test/component/ingress/... ./test/component/reference/...
 # In these suites, Aether's goroutines run only in other processes, which the race detector does not see.
@@ -58,10 +58,10 @@ test-programs: build envoy $(RUNNER)
 
 .PHONY: check
 check: ## run static, docs, all component tests and the race detector (needs git history, a C compiler and user namespaces)
-	@$(STAGES) 'check-generate component-programs' -- 'race-component-test race-unit-test' 'no-race-test lint cross-check generator-test lint-workflows docs' -- transfer-test
+	@$(STAGES) 'check-generate component-programs' -- 'race-component-test race-unit-test' 'no-race-test lint cross-check generator-test check-shards lint-workflows docs' -- transfer-test
 
 .PHONY: static
-static: check-generate lint cross-check generator-test lint-workflows ## run the checks that start none of the programs under test
+static: check-generate lint cross-check generator-test check-shards lint-workflows ## run the checks that start none of the programs under test
 
 .PHONY: unit
 unit: $(EMBEDDED) $(RUNNER) ## run the unit tests, without the race detector
@@ -105,6 +105,11 @@ component-programs: build envoy $(CLUSTER)
 .PHONY: compat-test
 compat-test: build envoy ## check compatibility with the releases (RECORD=1 records their names again)
 	$(TEST_ENV) $(GO) test -count=1 $(TEST_ARGS) -tags component $(TESTFLAGS) ./test/compat $(if $(RECORD),-run 'TestReleasedNamesStillExist' -record)
+
+.PHONY: released-test
+released-test: component-programs ## run the latest release's component tests against these programs (SUITES=names, TESTS=regexp)
+	@mkdir -p '$(RESULTS)'
+	@$(TEST_ENV) $(GO) run ./test/compat/released -events '$(RESULTS)/$@.json' -run '$(value TESTS)' $(SUITES)
 
 .PHONY: generator-test
 generator-test:

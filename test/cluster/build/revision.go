@@ -53,8 +53,11 @@ func Revision(ctx context.Context, root, revision string, out io.Writer) (string
 	})
 }
 
-// findRelease returns the release with a version or a full commit hash.
+// findRelease returns the release with a version or a full commit hash, or the one that is "latest".
 func findRelease(name string) (Release, bool) {
+	if name == "latest" {
+		return LatestRelease(), true
+	}
 	for _, r := range Releases() {
 		if name == r.Version || name == r.Commit {
 			return r, true
