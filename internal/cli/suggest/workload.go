@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/podlabel"
 )
 
 // Owner holds the fields that the controllers of pods have in common.
@@ -35,18 +35,16 @@ type template struct {
 // maxTerms is the CRD's limit on the labels, and on the expressions, of a selector.
 const maxTerms = 16
 
-// isVolatile reports whether a label differs between the revisions, runs or replicas of a workload.
-func isVolatile(key string) bool {
-	name := key[strings.LastIndex(key, "/")+1:]
-	return strings.HasSuffix(name, "pod-template-hash") || slices.Contains([]string{
-		"controller-revision-hash", "controller-uid", "pod-template-generation", "pod-name", "pod-index", "job-completion-index",
-	}, name) || strings.HasPrefix(key, "topology.kubernetes.io/")
+// isVolatile reports whether the selector for a kind of workload must omit a label. A Job keeps its name.
+func isVolatile(kind, key string) bool {
+	ownName := kind == "Job" && podlabel.IsJobName(key)
+	return podlabel.IsGenerated(key) && !ownName
 }
 
 // selectorOf returns the lasting terms of a selector.
-func selectorOf(s metav1.LabelSelector) (out configv1.PodSelector) {
+func selectorOf(kind string, s metav1.LabelSelector) (out configv1.PodSelector) {
 	for _, key := range slices.Sorted(maps.Keys(s.MatchLabels)) {
-		if !isVolatile(key) && len(out.MatchLabels) < maxTerms {
+		if !isVolatile(kind, key) && len(out.MatchLabels) < maxTerms {
 			if out.MatchLabels == nil {
 				out.MatchLabels = map[string]configv1.LabelValue{}
 			}
@@ -54,7 +52,7 @@ func selectorOf(s metav1.LabelSelector) (out configv1.PodSelector) {
 		}
 	}
 	for _, e := range s.MatchExpressions {
-		if !isVolatile(e.Key) && len(out.MatchExpressions) < maxTerms {
+		if !isVolatile(kind, e.Key) && len(out.MatchExpressions) < maxTerms {
 			out.MatchExpressions = append(out.MatchExpressions, configv1.LabelRequirement{Key: e.Key, Operator: e.Operator, Values: mesh.Strings[configv1.LabelValue](e.Values)})
 		}
 	}
@@ -94,9 +92,6 @@ func (s *Survey) ownerOf(pod *corev1.Pod) owner {
 			selector = *cmp.Or(o.Spec.Selector, &selector)
 		}
 	}
-	if top.selector = selectorOf(selector); top.kind != "Job" {
-		delete(top.selector.MatchLabels, "job-name")
-		delete(top.selector.MatchLabels, "batch.kubernetes.io/job-name")
-	}
+	top.selector = selectorOf(top.kind, selector)
 	return top
 }

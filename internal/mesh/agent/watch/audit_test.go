@@ -84,7 +84,9 @@ func TestRecordsOfDeletedPodsAreBounded(t *testing.T) {
 }
 
 func TestPhasesOutlastTheirPodsAndAreBounded(t *testing.T) {
-	for label, want := range map[string]int{"batch.kubernetes.io/job-name": 1, "app": maxPhases + 1} {
+	for label, want := range map[string]int{
+		"batch.kubernetes.io/job-name": 1, "rollouts-pod-template-hash": 1, "app": maxPhases + 1, "apps.kubernetes.io/pod-index": maxPhases + 1,
+	} {
 		n := newNode()
 		a := n.audit(t)
 		for i := range maxPhases + 10 {

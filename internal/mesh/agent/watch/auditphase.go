@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"aether.io/aether/internal/mesh/observe"
+	"aether.io/aether/internal/model/podlabel"
+	"aether.io/aether/internal/model/slice"
 )
 
 // maxPhases bounds the phases of a node.
@@ -32,12 +34,12 @@ func (h *phases) end(p *auditedPod, c observe.Criteria, now time.Time) {
 	}
 }
 
-// workloadLabels omits the labels that Kubernetes generates for each revision or run of a workload.
+// workloadLabels omits the labels of a revision or run. Those of a replica stay, because a policy can select one replica.
 func workloadLabels(labels []string) []string {
-	generated := []string{"pod-template-hash", "pod-template-generation", "controller-revision-hash", "controller-uid", "job-name", "job-completion-index"}
-	return slices.DeleteFunc(slices.Clone(labels), func(label string) bool {
+	return slice.Filter(labels, func(label string) bool {
 		key, _, _ := strings.Cut(label, "=")
-		return slices.Contains(generated, strings.TrimPrefix(key, "batch.kubernetes.io/"))
+		scope := podlabel.ScopeOf(key)
+		return scope != podlabel.Revision && scope != podlabel.Run
 	})
 }
 
