@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/hostnames"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/run"
 )
 
@@ -102,11 +103,11 @@ func (a *Auditor) step(ctx context.Context) (again time.Time) {
 	a.io.Lock()
 	defer a.io.Unlock()
 	now, targets := time.Now(), a.c.Targets()
-	audited := only(targets, Target.isAudited)
+	audited := slice.Filter(targets, Target.isAudited)
 	edited := a.setPods(targets, now)
 	tapped := append(a.justDeleted(now), audited...)
-	a.inbound.set(ctx, only(tapped, func(t Target) bool { return t.Plaintext && t.Owner }))
-	a.outbound.set(ctx, only(tapped, func(t Target) bool { return t.Policies.EgressAudit != nil && t.Owner }))
+	a.inbound.set(ctx, slice.Filter(tapped, func(t Target) bool { return t.Plaintext && t.Owner }))
+	a.outbound.set(ctx, slice.Filter(tapped, func(t Target) bool { return t.Policies.EgressAudit != nil && t.Owner }))
 	a.lookUp(ctx, audited)
 	if edited {
 		a.cluster.expire()
@@ -132,10 +133,6 @@ func (a *Auditor) justDeleted(now time.Time) (targets []Target) {
 		}
 	}
 	return targets
-}
-
-func only(targets []Target, keep func(Target) bool) []Target {
-	return slices.DeleteFunc(slices.Clone(targets), func(t Target) bool { return !keep(t) })
 }
 
 // setPods creates and updates the records. It reports whether the policies of a pod have taken effect.

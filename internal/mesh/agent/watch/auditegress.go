@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sockdiag"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/logkey"
 )
 
@@ -105,7 +106,7 @@ func (p *auditedPod) enqueue(d podtap.Dial) {
 // lookUp resolves the audited hostnames, as enforcement will.
 func (a *Auditor) lookUp(ctx context.Context, audited []Target) {
 	wanted := map[string][]netip.Addr{}
-	for _, t := range only(audited, a.outbound.isOpen) {
+	for _, t := range slice.Filter(audited, a.outbound.isOpen) {
 		found := map[string][]netip.Addr{}
 		for _, d := range t.Policies.EgressAudit.Allow {
 			if d.IsExactName() {
