@@ -20,6 +20,7 @@ import (
 
 	envoymesh "aether.io/aether/internal/envoy/mesh"
 	"aether.io/aether/internal/envoy/wire"
+	"aether.io/aether/internal/mesh/agent/audit"
 	"aether.io/aether/internal/mesh/agent/budget"
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/handover"
@@ -70,7 +71,7 @@ type agent struct {
 	warnings             *warning.Sender
 	budget               *budget.Enforcer
 	watcher              *watch.Watcher
-	auditor              *watch.Auditor
+	auditor              *audit.Auditor
 	meshFile             *meshfile.Source
 	reconciler           *reconcile.Reconciler
 	auth                 *authservice.Mesh

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"aether.io/aether/internal/mesh/agent/watch"
+	"aether.io/aether/internal/mesh/agent/audit"
 	"aether.io/aether/internal/process/telemetry"
 )
 
@@ -23,7 +23,7 @@ func (a *agent) setupDirect() error {
 		connectionsMetric:  "envoy.aether_pod.connections_total",
 		sentMetric:         "envoy.aether_pod.sent_bytes_total",
 		receivedMetric:     "envoy.aether_pod.received_bytes_total",
-		watch.EgressMetric: "envoy.aether_egress.audited_total",
+		audit.EgressMetric: "envoy.aether_egress.audited_total",
 	}})
 	describe := func(name, help string) *prometheus.Desc {
 		labels := []string{"source_namespace", "source_pod", "destination_host", "destination_port"}

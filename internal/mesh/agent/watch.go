@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"aether.io/aether/internal/mesh/agent/audit"
 	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
@@ -19,7 +20,7 @@ func (a *agent) setupWatch() (err error) {
 		OpenStreams:       func(ctx context.Context) ([]mesh.OpenStream, error) { return livestats.OpenStreams(ctx, a.Admin) },
 	}
 	a.watcher = watch.New(config)
-	a.auditor, err = watch.NewAuditor(config, a.c.Metrics, a.wake.Send)
+	a.auditor, err = audit.New(config, a.c.Metrics, a.wake.Send)
 	a.CallLog.Subscribe(func(entries []calllog.Entry) {
 		a.reconciler.Recheck(entries)
 		a.watcher.Record(entries)
@@ -33,7 +34,7 @@ func (a *agent) targetsChanged() {
 	a.auditor.Wake()
 }
 
-func (a *agent) auditProgress(sandboxID string) watch.Progress { return a.auditor.Progress(sandboxID) }
+func (a *agent) auditProgress(sandboxID string) audit.Progress { return a.auditor.Progress(sandboxID) }
 
 func (a *agent) readAudit(r *http.Request) observe.Audit {
 	record := a.auditor.Read(r.Context(), r.URL.Query().Get(observe.NamespaceParameter))

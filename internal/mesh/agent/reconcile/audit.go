@@ -3,11 +3,11 @@ package reconcile
 import (
 	"reflect"
 
-	"aether.io/aether/internal/mesh/agent/watch"
+	"aether.io/aether/internal/mesh/agent/audit"
 	"aether.io/aether/internal/model/mesh"
 )
 
-// auditState holds the fields of a [watch.Target] that come from the pod's records.
+// auditState holds the fields of a watch.Target that come from the pod's records.
 type auditState struct {
 	policies *mesh.Policies
 	resumed  bool
@@ -30,7 +30,7 @@ func (r *Reconciler) audits(p *pod) bool {
 	if !p.audit.hasAccess() && !p.audit.hasEgress() {
 		return true
 	}
-	return r.c.AuditProgress(p.SandboxID) == watch.Progress{Policies: p.audit.policies, Running: true}
+	return r.c.AuditProgress(p.SandboxID) == audit.Progress{Policies: p.audit.policies, Running: true}
 }
 
 // awaitsAudit delays the start of a pod until the audit would see its first connection. A failure does not delay it.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"aether.io/aether/internal/mesh/agent/audit"
 	"aether.io/aether/internal/mesh/agent/budget"
 	"aether.io/aether/internal/mesh/agent/condition"
 	"aether.io/aether/internal/mesh/agent/delivery"
@@ -58,7 +59,7 @@ type Config struct {
 	Envoy                Envoy
 	OpenStreams          func(context.Context) ([]mesh.OpenStream, error) // reads them from Envoy
 	TargetsChanged       func()                                           // must not block
-	AuditProgress        func(sandboxID string) watch.Progress            // must not block
+	AuditProgress        func(sandboxID string) audit.Progress            // must not block
 
 	Plan      plan.Config
 	Sandboxes sandbox.Store

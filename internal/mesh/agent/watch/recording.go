@@ -39,7 +39,7 @@ type recording struct {
 	since     time.Time
 
 	// Watcher.io guards these fields.
-	taps        taps
+	taps        Taps
 	read        time.Time
 	listed      time.Time // when the cluster's addresses were last read
 	losses      *uint64   // Envoy's losses at the start
@@ -69,7 +69,7 @@ func newRecording(c Config, namespace string) *recording {
 		c: c, namespace: namespace, since: time.Now(), pods: map[string]*pod{}, byIP: map[netip.Addr]*pod{},
 		inside: mesh.ClusterAddresses{}, entries: map[string]int{}, problems: map[string]bool{},
 	}
-	r.taps = taps{node: c.Node, config: r.tapConfig}
+	r.taps = Taps{Node: c.Node, Config: r.tapConfig}
 	return r
 }
 
@@ -99,7 +99,7 @@ func (r *recording) follow(ctx context.Context) {
 	if len(targets) > 0 && time.Since(r.listed) >= interval {
 		r.readAddresses()
 	}
-	r.taps.set(ctx, targets)
+	r.taps.Set(ctx, targets)
 }
 
 func (r *recording) readAddresses() {

@@ -36,10 +36,6 @@ type Target struct {
 	Plaintext bool
 }
 
-func (t Target) isAudited() bool {
-	return t.Policies != nil && (t.Policies.Audit != nil || t.Policies.EgressAudit != nil)
-}
-
 // Node describes the pods of a node.
 type Node struct {
 	Targets      func() []Target
@@ -47,11 +43,11 @@ type Node struct {
 	Guard        *capture.Guard // may be nil
 }
 
-// taps holds one tap for each of a set of pods. It is not safe for concurrent use.
-type taps struct {
-	node   Node
-	config func(Target) podtap.Config // Inbound gets no probes, and Lost also gets the failure to open the tap
-	closed func(sandbox.Pod)          // optional; not called while another pod of that name has a tap
+// Taps holds one tap for each of a set of pods. It is not safe for concurrent use.
+type Taps struct {
+	Node   Node
+	Config func(Target) podtap.Config // Inbound gets no probes, and Lost also gets the failure to open the tap
+	Closed func(sandbox.Pod)          // optional; not called while another pod of that name has a tap
 
 	open map[tapKey]*tap
 }
@@ -68,13 +64,14 @@ type tap struct {
 
 func keyOf(t Target) tapKey { return tapKey{t.Sandbox.Pod, t.Sandbox.NetNS} }
 
-func (t *taps) isOpen(target Target) bool {
+// IsOpen reports whether a pod's tap is running.
+func (t *Taps) IsOpen(target Target) bool {
 	one := t.open[keyOf(target)]
 	return one != nil && one.IsRunning()
 }
 
-// set opens and closes taps. A later call retries those that have failed.
-func (t *taps) set(ctx context.Context, targets []Target) {
+// Set opens and closes taps. A later call retries those that have failed.
+func (t *Taps) Set(ctx context.Context, targets []Target) {
 	next := make(map[tapKey]*tap, len(targets))
 	for _, target := range targets {
 		k := keyOf(target)
@@ -88,12 +85,12 @@ func (t *taps) set(ctx context.Context, targets []Target) {
 	t.replace(next)
 }
 
-func (t *taps) start(ctx context.Context, target Target) (opened *podtap.Tap) {
-	c := t.config(target)
+func (t *Taps) start(ctx context.Context, target Target) (opened *podtap.Tap) {
+	c := t.Config(target)
 	c.Pod = target.Sandbox.NetNS
-	probes, err := t.node.probesOf(target)
+	probes, err := t.Node.ProbesOf(target)
 	c.IsProbe = probes.isNew
-	c.IsOpenProbe = probes.isOpen
+	c.IsOpenProbe = probes.IsOpen
 	if err == nil {
 		opened, err = podtap.Open(ctx, c)
 	}
@@ -103,9 +100,10 @@ func (t *taps) start(ctx context.Context, target Target) (opened *podtap.Tap) {
 	return opened
 }
 
-func (t *taps) close() { t.replace(nil) }
+// Close closes all taps.
+func (t *Taps) Close() { t.replace(nil) }
 
-func (t *taps) replace(next map[tapKey]*tap) {
+func (t *Taps) replace(next map[tapKey]*tap) {
 	names := map[string]bool{}
 	for k := range next {
 		names[k.pod.String()] = true
@@ -114,8 +112,8 @@ func (t *taps) replace(next map[tapKey]*tap) {
 		if one.Tap != nil && one != next[k] {
 			one.Close()
 		}
-		if t.closed != nil && !names[k.pod.String()] {
-			t.closed(k.pod)
+		if t.Closed != nil && !names[k.pod.String()] {
+			t.Closed(k.pod)
 		}
 	}
 	t.open = next

@@ -1,5 +1,5 @@
 // Package watch observes the traffic of a node's pods without changing it (ADR 0082). A Watcher records a namespace
-// while "aetherctl policy suggest" reads it, and an Auditor records the pods in audit mode (ADR 0092).
+// while "aetherctl policy suggest" reads it. Package audit uses the same Targets and Taps.
 package watch
 
 import (
@@ -29,7 +29,7 @@ const (
 	interval = 2 * time.Second
 )
 
-// Config configures a Watcher or an Auditor. All fields are required.
+// Config configures a Watcher or an audit.Auditor. All fields are required.
 type Config struct {
 	Node
 	// Stream sets the namespaces whose calls Envoy sends to [Watcher.Record].
@@ -122,7 +122,7 @@ func (w *Watcher) Read(ctx context.Context, namespace, name string, stop bool) (
 // set starts a watch, or ends it if r is nil. The caller holds io.
 func (w *Watcher) set(k key, r *recording) {
 	if r == nil {
-		w.watches[k].taps.close()
+		w.watches[k].taps.Close()
 		w.c.Log.Info("stopped watching traffic for aetherctl policy suggest", logkey.Namespace, k.namespace)
 	} else {
 		w.c.Log.Info("watching traffic for aetherctl policy suggest", logkey.Namespace, k.namespace)

@@ -1,14 +1,18 @@
-package watch
+package audit
 
 import (
 	"net/netip"
 	"time"
 
+	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/model/mesh"
 )
 
 // clusterAge is how long a cluster relies on its list for the destinations that it has seen before.
 const clusterAge = time.Minute
+
+// maxOutside bounds the outside destinations that a cluster remembers.
+const maxOutside = 10000
 
 // cluster tells the destinations inside the cluster from the others. Listing them is costly and an audit lasts for
 // days, so it does that only on demand.
@@ -22,7 +26,7 @@ type cluster struct {
 	outside     map[netip.AddrPort]bool // the destinations that a list from after their call has lacked
 }
 
-func newCluster(c Config) cluster {
+func newCluster(c watch.Config) cluster {
 	return cluster{list: c.ClusterAddresses, listBoundary: c.BoundaryAddresses, outside: map[netip.AddrPort]bool{}}
 }
 
@@ -45,7 +49,7 @@ func (c *cluster) refresh(to netip.AddrPort, at time.Time) {
 		c.before = c.now
 		c.now = mesh.NewClusterAddresses(c.list())
 	}
-	if len(c.outside) == maxEntries {
+	if len(c.outside) == maxOutside {
 		clear(c.outside)
 	}
 	if !c.has(to) {

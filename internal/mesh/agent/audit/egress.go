@@ -1,4 +1,4 @@
-package watch
+package audit
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"golang.org/x/time/rate"
 	"k8s.io/utils/lru"
 
+	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sockdiag"
@@ -79,7 +80,7 @@ func (p *auditedPod) withEgress(f func(*egress)) {
 	}
 }
 
-func (a *Auditor) outboundConfig(t Target) podtap.Config {
+func (a *Auditor) outboundConfig(t watch.Target) podtap.Config {
 	p, lost := a.pods[t.Sandbox.Pod.UID], rate.Sometimes{Interval: logPeriod}
 	return podtap.Config{
 		Outbound: p.enqueue,
@@ -104,9 +105,9 @@ func (p *auditedPod) enqueue(d podtap.Dial) {
 }
 
 // lookUp resolves the audited hostnames, as enforcement will.
-func (a *Auditor) lookUp(ctx context.Context, audited []Target) {
+func (a *Auditor) lookUp(ctx context.Context, audited []watch.Target) {
 	wanted := map[string][]netip.Addr{}
-	for _, t := range slice.Filter(audited, a.outbound.isOpen) {
+	for _, t := range slice.Filter(audited, a.outbound.IsOpen) {
 		found := map[string][]netip.Addr{}
 		for _, d := range t.Policies.EgressAudit.Allow {
 			if d.IsExactName() {

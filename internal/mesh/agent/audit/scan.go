@@ -1,4 +1,4 @@
-package watch
+package audit
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func (a *Auditor) scan(ctx context.Context, now time.Time) {
 	a.scanEnvoy(ctx, called, now)
 	a.scanned = now
 	for _, p := range a.live() {
-		if !a.inbound.isOpen(p.target) && !a.outbound.isOpen(p.target) {
+		if !a.inbound.IsOpen(p.target) && !a.outbound.IsOpen(p.target) {
 			continue
 		}
 		open, err := sockdiag.Application(p.target.Sandbox.NetNS)
@@ -81,7 +81,7 @@ func (a *Auditor) scanEnvoy(ctx context.Context, pods []*auditedPod, now time.Ti
 }
 
 func (a *Auditor) addOpenPlaintext(p *auditedPod, open []sockdiag.Connection, now time.Time) {
-	probes, err := a.c.probesOf(p.target)
+	probes, err := a.c.ProbesOf(p.target)
 	if err != nil && !errors.Is(err, netns.ErrGone) {
 		p.addGap("open connections may be missing: "+err.Error(), now)
 		return
@@ -89,7 +89,7 @@ func (a *Auditor) addOpenPlaintext(p *auditedPod, open []sockdiag.Connection, no
 	added := map[observe.Plaintext]bool{}
 	for _, c := range open {
 		caller := observe.Plaintext{Source: c.Remote.Addr(), Port: c.Local.Port()}
-		if !c.Inbound || added[caller] || probes.isOpen(c) {
+		if !c.Inbound || added[caller] || probes.IsOpen(c) {
 			continue
 		}
 		added[caller] = true

@@ -1,4 +1,4 @@
-package watch
+package audit
 
 import (
 	"net/netip"
@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/process/logkey"
@@ -21,7 +22,7 @@ const (
 // clients of a load balancer would otherwise overflow the record.
 const maxCallers = maxFindings / 2
 
-func (a *Auditor) inboundConfig(t Target) podtap.Config {
+func (a *Auditor) inboundConfig(t watch.Target) podtap.Config {
 	p := a.pods[t.Sandbox.Pod.UID]
 	total := a.metrics.plaintext.WithLabelValues(p.pod.Namespace, p.pod.Name)
 	logged, newPeriod, lost := map[observe.Plaintext]bool{}, rate.Sometimes{Interval: logPeriod}, rate.Sometimes{Interval: logPeriod}

@@ -1,4 +1,6 @@
-package watch
+// Package audit records the traffic that the policies in audit mode would deny (ADR 0092). It reads the pods' packets
+// and Envoy's calls, and produces the record for "aetherctl policy audit", logs and metrics.
+package audit
 
 import (
 	"cmp"
@@ -14,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"aether.io/aether/internal/mesh/agent/hostnames"
+	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/slice"
@@ -34,7 +37,7 @@ const (
 // Auditor records the traffic that the enforcement of the pods' policies would deny (ADR 0092). It also logs and counts
 // the part that Envoy does not see. It is safe for concurrent use.
 type Auditor struct {
-	c        Config
+	c        watch.Config
 	changed  func()
 	wake     run.Signal
 	started  time.Time
@@ -43,7 +46,7 @@ type Auditor struct {
 	progress atomic.Pointer[map[string]Progress] // by sandbox ID
 
 	io                sync.Mutex // serializes steps and readings, and guards the fields below; taken before mu
-	inbound, outbound taps
+	inbound, outbound watch.Taps
 	cluster           cluster
 	losses            *uint64 // Envoy's losses at the last scan
 	scanned           time.Time
@@ -62,9 +65,9 @@ type Progress struct {
 	Running  bool           // the traffic is checked against them
 }
 
-// NewAuditor returns an Auditor, which does not use Config.Stream. It calls changed, which must not block, when a
+// New returns an Auditor, which does not use Config.Stream. It calls changed, which must not block, when a
 // Progress changes. It does no I/O.
-func NewAuditor(c Config, registry prometheus.Registerer, changed func()) (*Auditor, error) {
+func New(c watch.Config, registry prometheus.Registerer, changed func()) (*Auditor, error) {
 	metrics, err := newAuditMetrics(registry)
 	if err != nil {
 		return nil, err
@@ -74,8 +77,8 @@ func NewAuditor(c Config, registry prometheus.Registerer, changed func()) (*Audi
 		discarded: map[string]time.Time{}, pods: map[string]*auditedPod{}, byIP: map[netip.Addr]*auditedPod{},
 	}
 	a.lookups = hostnames.New(hostnames.Config{Lookup: net.DefaultResolver.LookupNetIP, Wake: a.wake.Send, Log: c.Log})
-	a.inbound = taps{node: c.Node, config: a.inboundConfig, closed: metrics.deletePlaintext}
-	a.outbound = taps{node: c.Node, config: a.outboundConfig}
+	a.inbound = watch.Taps{Node: c.Node, Config: a.inboundConfig, Closed: metrics.deletePlaintext}
+	a.outbound = watch.Taps{Node: c.Node, Config: a.outboundConfig}
 	a.phases = phases{dropped: map[string]time.Time{}}
 	a.progress.Store(&map[string]Progress{})
 	return a, nil
@@ -93,8 +96,8 @@ func (a *Auditor) Run(ctx context.Context) error {
 	defer func() {
 		a.io.Lock()
 		defer a.io.Unlock()
-		a.inbound.close()
-		a.outbound.close()
+		a.inbound.Close()
+		a.outbound.Close()
 	}()
 	return run.Loop(ctx, a.wake, a.step)
 }
@@ -103,11 +106,11 @@ func (a *Auditor) step(ctx context.Context) (again time.Time) {
 	a.io.Lock()
 	defer a.io.Unlock()
 	now, targets := time.Now(), a.c.Targets()
-	audited := slice.Filter(targets, Target.isAudited)
+	audited := slice.Filter(targets, isAudited)
 	edited := a.setPods(targets, now)
 	tapped := append(a.justDeleted(now), audited...)
-	a.inbound.set(ctx, slice.Filter(tapped, func(t Target) bool { return t.Plaintext && t.Owner }))
-	a.outbound.set(ctx, slice.Filter(tapped, func(t Target) bool { return t.Policies.EgressAudit != nil && t.Owner }))
+	a.inbound.Set(ctx, slice.Filter(tapped, func(t watch.Target) bool { return t.Plaintext && t.Owner }))
+	a.outbound.Set(ctx, slice.Filter(tapped, func(t watch.Target) bool { return t.Policies.EgressAudit != nil && t.Owner }))
 	a.lookUp(ctx, audited)
 	if edited {
 		a.cluster.expire()
@@ -125,8 +128,12 @@ func (a *Auditor) step(ctx context.Context) (again time.Time) {
 	return now.Add(tick)
 }
 
+func isAudited(t watch.Target) bool {
+	return t.Policies != nil && (t.Policies.Audit != nil || t.Policies.EgressAudit != nil)
+}
+
 // justDeleted returns the pods whose taps stay open for a moment, because the kernel batches their last packets.
-func (a *Auditor) justDeleted(now time.Time) (targets []Target) {
+func (a *Auditor) justDeleted(now time.Time) (targets []watch.Target) {
 	for _, p := range a.pods {
 		if now.Sub(p.deleted) < tick/2 {
 			targets = append(targets, p.target)
@@ -136,13 +143,13 @@ func (a *Auditor) justDeleted(now time.Time) (targets []Target) {
 }
 
 // setPods creates and updates the records. It reports whether the policies of a pod have taken effect.
-func (a *Auditor) setPods(targets []Target, now time.Time) (edited bool) {
+func (a *Auditor) setPods(targets []watch.Target, now time.Time) (edited bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	present := map[string]bool{}
 	for _, t := range targets {
 		uid := t.Sandbox.Pod.UID
-		if a.pods[uid] == nil && t.isAudited() {
+		if a.pods[uid] == nil && isAudited(t) {
 			a.pods[uid] = newAuditedPod(t, a.metrics, a.c.Log)
 			if a.present[uid] || t.Record.GetStarted() != 0 { // it has run without this audit
 				a.pods[uid].wider = &observe.Criteria{}
@@ -174,12 +181,12 @@ func (a *Auditor) setPods(targets []Target, now time.Time) (edited bool) {
 	return edited
 }
 
-func (a *Auditor) publish(audited []Target, now time.Time) {
+func (a *Auditor) publish(audited []watch.Target, now time.Time) {
 	next := map[string]Progress{}
 	for _, t := range audited {
 		p := a.pods[t.Sandbox.Pod.UID]
 		// A kernel that cannot report plaintext callers leaves a gap, but Envoy still audits the other calls.
-		running := !p.since.IsZero() && (t.Policies.EgressAudit == nil || !t.Owner || a.outbound.isOpen(t))
+		running := !p.since.IsZero() && (t.Policies.EgressAudit == nil || !t.Owner || a.outbound.IsOpen(t))
 		next[t.Sandbox.ID] = Progress{Policies: t.Policies, Running: running}
 		if p.resumed {
 			p.addGap("the agent restarted or was replaced, and lacks the earlier record", now)
@@ -199,7 +206,7 @@ func (a *Auditor) discard(now time.Time) (waiting bool) {
 	var deleted []*auditedPod
 	for uid, p := range a.pods {
 		switch {
-		case !p.target.isAudited():
+		case !isAudited(p.target):
 			delete(a.pods, uid)
 		case p.deleted.IsZero():
 		case now.Sub(p.deleted) < lateCalls:
@@ -249,8 +256,8 @@ func (a *Auditor) Read(ctx context.Context, namespace string) observe.Audit {
 			continue
 		}
 		t, record := p.target, p.report(now)
-		record.Egress = a.outbound.isOpen(t)
-		record.Access = p.deleted.IsZero() && t.Owner && t.Policies.Audit != nil && !p.since.IsZero() && (!t.Plaintext || a.inbound.isOpen(t))
+		record.Egress = a.outbound.IsOpen(t)
+		record.Access = p.deleted.IsZero() && t.Owner && t.Policies.Audit != nil && !p.since.IsZero() && (!t.Plaintext || a.inbound.IsOpen(t))
 		out.Pods = append(out.Pods, record)
 	}
 	return out

@@ -1,7 +1,10 @@
-package watch
+package audit
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -9,15 +12,44 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/envoy/hcm"
+	"aether.io/aether/internal/mesh/agent/watch"
+	"aether.io/aether/internal/mesh/netns"
+	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/proxy/calllog"
 	"aether.io/aether/test/framework/must"
 )
 
+// node has one pod without a network namespace.
+type node struct {
+	c      watch.Config
+	target watch.Target
+	losses uint64
+}
+
+func newNode() *node {
+	n := &node{target: watch.Target{Record: &meshv1.Workload{}, Sandbox: sandbox.Sandbox{
+		Pod: sandbox.Pod{Namespace: "shop", Name: "web", UID: "u"}, IPs: []netip.Addr{netip.MustParseAddr("10.0.0.1")},
+	}}}
+	n.c = watch.Config{
+		Node: watch.Node{
+			Targets:      func() []watch.Target { return []watch.Target{n.target} },
+			ProbeSources: func(sandbox.Sandbox) ([]netip.Addr, error) { return nil, netns.ErrGone },
+		},
+		Losses:            func(context.Context) (uint64, error) { return n.losses, nil },
+		OpenStreams:       func(context.Context) ([]mesh.OpenStream, error) { return nil, nil },
+		ClusterAddresses:  func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("10.96.0.1:0")} },
+		BoundaryAddresses: func() mesh.BoundaryAddresses { return mesh.BoundaryAddresses{} },
+		Log:               slog.New(slog.DiscardHandler),
+	}
+	return n
+}
+
 func (n *node) audit(t *testing.T) *Auditor {
 	n.target.Policies, n.target.Accepted, n.target.Owner = &mesh.Policies{Audit: &mesh.Rules{}}, true, true
-	a := must.OrPanic(NewAuditor(n.c, prometheus.NewRegistry(), func() {}))
+	a := must.OrPanic(New(n.c, prometheus.NewRegistry(), func() {}))
 	a.step(t.Context())
 	return a
 }
@@ -92,7 +124,7 @@ func TestPhasesOutlastTheirPodsAndAreBounded(t *testing.T) {
 		for i := range maxPhases + 10 {
 			n.target.Sandbox.Pod.UID = fmt.Sprint(i)
 			n.target.Record.AuditLabels = []string{fmt.Sprint(label, "=", i)}
-			a.setPods([]Target{n.target}, time.Now())
+			a.setPods([]watch.Target{n.target}, time.Now())
 		}
 		if got := len(a.phases.in("shop")); got != want {
 			t.Errorf("pods that differ in %s leave %d phases, want %d", label, got, want)

@@ -1,4 +1,4 @@
-package watch
+package audit
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/mesh/agent/egresslog"
+	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/sandbox"
 	"aether.io/aether/internal/process/logkey"
@@ -20,6 +21,14 @@ const (
 	// A finding keeps this many exact paths and addresses.
 	maxPaths, maxAddresses = 4, 32
 	maxPathBytes           = 256
+	maxGaps                = 20
+)
+
+// The kinds of findings, as a gap names them.
+const (
+	paths        = "paths and callers"
+	plaintext    = "plaintext callers"
+	destinations = "outside destinations"
 )
 
 // auditedPod is the record of one pod.
@@ -36,7 +45,7 @@ type auditedPod struct {
 	resumed bool              // another process has audited the pod, and this one has yet to take over
 
 	mu       sync.Mutex // guards the fields below; a writer of the first three also holds Auditor.io
-	target   Target
+	target   watch.Target
 	since    time.Time // when Envoy accepted the target's policies; zero until then
 	egress   *egress   // nil unless an EgressPolicy is audited
 	findings map[observe.Subject]*finding
@@ -50,7 +59,7 @@ type finding struct {
 	openUntil time.Time // counts as open in readings up to this time
 }
 
-func newAuditedPod(t Target, metrics auditMetrics, log *slog.Logger) *auditedPod {
+func newAuditedPod(t watch.Target, metrics auditMetrics, log *slog.Logger) *auditedPod {
 	pod := t.Sandbox.Pod
 	log = log.With(logkey.Namespace, pod.Namespace, logkey.Pod, pod.Name)
 	return &auditedPod{
@@ -60,7 +69,7 @@ func newAuditedPod(t Target, metrics auditMetrics, log *slog.Logger) *auditedPod
 }
 
 // update reports whether other policies have taken effect.
-func (p *auditedPod) update(t Target, now time.Time) (tookEffect bool) {
+func (p *auditedPod) update(t watch.Target, now time.Time) (tookEffect bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if t.Policies != p.target.Policies {
@@ -111,7 +120,7 @@ func (p *auditedPod) release(hasSuccessor func(*auditedPod) bool) {
 		p.metrics.deleteEgress(p.pod)
 	}
 	if p.target.Sandbox.ID != "" {
-		p.target = Target{Policies: p.target.Policies}
+		p.target = watch.Target{Policies: p.target.Policies}
 		p.egress = nil
 		p.streams = newStreams()
 	}
@@ -174,7 +183,7 @@ func (p *auditedPod) remove(s observe.Subject) {
 
 // gap needs mu.
 func (p *auditedPod) gap(reason string, now time.Time) {
-	if p.gaps[reason].IsZero() && len(p.gaps) >= maxProblems {
+	if p.gaps[reason].IsZero() && len(p.gaps) >= maxGaps {
 		reason = "further failures occurred"
 	}
 	p.gaps[reason] = now
