@@ -80,11 +80,7 @@ func (d *decoder) inbound(source netip.Addr, port uint16, ttl uint8) {
 
 func (d *decoder) resolve(s segment) {
 	for _, a := range d.dns.decode(s) {
-		for _, name := range a.Names {
-			for _, ip := range a.Addresses {
-				d.c.Resolved(name, ip)
-			}
-		}
+		d.c.Resolved(a)
 	}
 }
 

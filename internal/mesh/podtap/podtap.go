@@ -33,8 +33,8 @@ type Config struct {
 	IsOpenProbe func(sockdiag.Connection) bool
 	// Outbound gets each Dial once its first data is known, which takes up to 15 s. If it is nil, Resolved is not called.
 	Outbound func(Dial)
-	// Resolved gets each pair of name and address in an Answer of the cluster's DNS.
-	Resolved func(name string, address netip.Addr)
+	// Resolved gets the answers of the cluster's DNS.
+	Resolved func(Answer)
 	// Lost means that some packets were not reported.
 	Lost func(error)
 }

@@ -7,28 +7,26 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
-	"k8s.io/utils/lru"
 
+	"aether.io/aether/internal/mesh/agent/dnshistory"
 	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sockdiag"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/logkey"
 )
 
-// The bounds of an egress.
-const (
-	maxQueued, maxOpen = 8192, 2048 // connections
-	maxResolved        = 1024       // addresses
-	maxNames           = 8          // names per address
-)
+// The bounds of the connections of an egress.
+const maxQueued, maxOpen = 8192, 2048
 
 // egress is the state of the audit of a pod's EgressPolicies.
 type egress struct {
 	queue    []dial                       // oldest first
 	open     map[sockdiag.Connection]dial // the outside connections that may be open
-	resolved *lru.Cache                   // the pod's DNS answers: from netip.Addr to []string, newest last
+	history  dnshistory.History           // the pod's DNS answers
+	policies []*mesh.Egress               // of both modes; the history prefers their names
 	lookups  map[string][]netip.Addr      // the agent's answers for the audited hostnames
 	signals  egressSignals
 }
@@ -41,19 +39,43 @@ type dial struct {
 }
 
 func newEgress() *egress {
-	return &egress{open: map[sockdiag.Connection]dial{}, resolved: lru.New(maxResolved), signals: egressSignals{all: counter{}, denied: counter{}}}
+	return &egress{open: map[sockdiag.Connection]dial{}, signals: egressSignals{all: counter{}, denied: counter{}}}
 }
 
-// answers returns a read-only list.
+// answers returns the pod's names for an address, the newest last. Each dial keeps its list, so this applies the
+// history's limit without waiting for a trim.
 func (e *egress) answers(ip netip.Addr) []string {
-	cached, _ := e.resolved.Get(ip)
-	list, _ := cached.([]string)
-	return list
+	all := e.history.Names(ip)
+	if len(all) <= dnshistory.MaxPerAddress {
+		return all
+	}
+	var listed, unlisted []string
+	for _, name := range all {
+		if dnshistory.IsListed(name, e.policies...) {
+			listed = append(listed, name)
+		} else {
+			unlisted = append(unlisted, name)
+		}
+	}
+	all = slices.Concat(unlisted, listed)
+	return slices.Clone(all[len(all)-dnshistory.MaxPerAddress:])
 }
 
-func (e *egress) resolve(name string, ip netip.Addr) {
-	list := append(slices.DeleteFunc(slices.Clone(e.answers(ip)), func(n string) bool { return n == name }), name)
-	e.resolved.Add(ip, list[max(0, len(list)-maxNames):])
+func (e *egress) resolve(a podtap.Answer) {
+	e.history.Answer(a.Names, a.Addresses, time.Now())
+	e.history.Trim(e.policies...)
+}
+
+// expire forgets the addresses that enforcement would no longer allow.
+func (e *egress) expire(open []sockdiag.Connection, now time.Time) {
+	var addresses []netip.Addr
+	for _, c := range open {
+		if !c.Inbound {
+			addresses = append(addresses, c.Remote.Addr())
+		}
+	}
+	e.history.SetOpen(addresses, now)
+	e.history.Expire(now)
 }
 
 // names puts the agent's names for an address before the pod's own. Without any, it takes the pod's later answers,
@@ -84,8 +106,8 @@ func (a *Auditor) outboundConfig(t watch.Target) podtap.Config {
 	p, lost := a.pods[t.Sandbox.Pod.UID], rate.Sometimes{Interval: logPeriod}
 	return podtap.Config{
 		Outbound: p.enqueue,
-		Resolved: func(name string, ip netip.Addr) {
-			p.withEgress(func(e *egress) { e.resolve(name, ip) })
+		Resolved: func(answer podtap.Answer) {
+			p.withEgress(func(e *egress) { e.resolve(answer) })
 		},
 		Lost: func(err error) {
 			p.addGap("outside destinations may be missing: "+err.Error(), time.Now())
@@ -100,7 +122,9 @@ func (p *auditedPod) enqueue(d podtap.Dial) {
 			p.gap("overflow: the pod opens connections faster than the agent checks them", time.Now())
 			return
 		}
-		e.queue = append(e.queue, dial{Dial: d, names: e.answers(d.Remote.Addr()), at: time.Now()})
+		names, now := e.answers(d.Remote.Addr()), time.Now()
+		e.history.Add(names, d.Remote.Addr(), now)
+		e.queue = append(e.queue, dial{Dial: d, names: names, at: now})
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/mesh/agent/watch"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/sandbox"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/logkey"
 )
 
@@ -88,6 +89,9 @@ func (p *auditedPod) update(t watch.Target, now time.Time) (tookEffect bool) {
 	case !audited && p.egress != nil:
 		p.egress = nil
 		p.metrics.deleteEgress(p.pod)
+	}
+	if p.egress != nil {
+		p.egress.policies = []*mesh.Egress{t.Policies.Egress, t.Policies.EgressAudit}
 	}
 	if !p.since.IsZero() || !t.Accepted {
 		return false

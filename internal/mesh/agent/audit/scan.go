@@ -39,6 +39,7 @@ func (a *Auditor) scan(ctx context.Context, now time.Time) {
 			a.addOpenPlaintext(p, open, now)
 		}
 		p.withEgress(func(e *egress) {
+			e.expire(open, now)
 			p.addOpenDials(e, open, now)
 			p.reviewDials(e, &a.cluster)
 		})

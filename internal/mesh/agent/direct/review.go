@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"aether.io/aether/internal/mesh/agent/dnshistory"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/mesh/sockdiag"
@@ -62,7 +63,7 @@ func (r *reviewer) maintain(ctx context.Context) error {
 	r.renewOpen(open)
 	expired := false
 	if policy != nil { // otherwise the use of an address is not reported
-		expired = r.history.expire(time.Now())
+		expired = r.history.Expire(time.Now())
 	}
 	if err := r.write(r.sync); err != nil {
 		return err
@@ -89,24 +90,19 @@ func (t *Tracker) openFlows() (flows, error) {
 }
 
 func (t *Tracker) renewOpen(open flows) {
-	addresses := map[netip.Addr]bool{}
+	var addresses []netip.Addr
 	for to := range open {
-		c := t.connection(to)
-		t.renew(c)
-		if len(c.Resolved) > 0 {
-			addresses[c.Address] = true
-		}
+		t.renew(t.connection(to))
+		addresses = append(addresses, to.Addr())
 	}
-	t.history.setOpen(addresses)
+	t.history.SetOpen(addresses, time.Now())
 	t.traffic.expire(t.countOpen(open), time.Now())
 }
 
+// renew also adds the names that only the agent has resolved, so that an address in use outlasts them.
 func (t *Tracker) renew(c mesh.Connection) {
-	var entries []entry
-	for _, name := range c.Resolved {
-		entries = append(entries, entry{Resolution: capture.Resolution{Name: name, Address: c.Address}, used: time.Now()})
-	}
-	t.history.add(entries, t.spec.Load().lists)
+	t.history.Add(c.Resolved, c.Address, time.Now())
+	t.history.Trim(t.spec.Load().Listed)
 }
 
 // review ends the open connections that a policy denies.
@@ -156,14 +152,16 @@ func (t *Tracker) lookUpAll(ctx context.Context, policy *mesh.Egress, destinatio
 	lookups.Wait()
 }
 
-// lookUp adds the current addresses of a name to the history.
+// lookUp adds the current addresses of a name to the history. They do not replace the pod's own answer.
 func (t *Tracker) lookUp(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	found, _ := t.c.Lookup(ctx, "ip", name+".") // a failure allows nothing; the final dot disables search domains
 	a := podtap.Answer{Names: []string{name}}
-	for _, ip := range found[:min(len(found), maxPerName)] {
-		a.Addresses = append(a.Addresses, ip.Unmap().WithZone(""))
+	for _, ip := range found[:min(len(found), dnshistory.MaxPerName)] {
+		ip = ip.Unmap().WithZone("")
+		t.history.Add(a.Names, ip, time.Now())
+		a.Addresses = append(a.Addresses, ip)
 	}
-	t.resolved(a)
+	t.allow(a)
 }

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"aether.io/aether/internal/mesh/agent/dnshistory"
 	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/mesh/capture"
 	"aether.io/aether/internal/mesh/netns"
@@ -63,7 +64,7 @@ type Status struct {
 type Tracker struct {
 	c        Config
 	wake     run.Signal
-	history  history
+	history  dnshistory.History
 	traffic  traffic
 	access   *egresslog.Logger
 	suspects chan mesh.Connection // checkServers receives
@@ -157,10 +158,10 @@ func (t *Tracker) apply(term uint64, s Spec) error {
 		if err != nil {
 			return err
 		}
-		t.history.restore(stored, now)
+		t.history.Restore(stored, now)
 	}
 	if old.Enforced == nil || term != t.term { // the use of addresses was not reported until now
-		t.history.renewAll(now)
+		t.history.RenewAll(now)
 	}
 	t.spec.Store(&s)
 	return t.sync()
@@ -179,7 +180,7 @@ func (t *Tracker) Activate() {
 // sync needs mu.
 func (t *Tracker) sync() error {
 	s := t.spec.Load()
-	return t.table.Apply(capture.DirectRules{Slot: t.c.Slot, Policy: s.Enforced}, s.elements(s.polled(), t.history.list()))
+	return t.table.Apply(capture.DirectRules{Slot: t.c.Slot, Policy: s.Enforced}, s.elements(s.polled(), t.history.List()))
 }
 
 var errNotOwner = errors.New("the agent does not maintain the pod's rules")
@@ -228,16 +229,16 @@ func (t *Tracker) listen(ctx context.Context) {
 	}
 }
 
-// resolved allows the addresses of an answer.
+// resolved allows the addresses of an answer that the pod has received.
 func (t *Tracker) resolved(a podtap.Answer) {
-	var entries []entry
-	now := time.Now()
-	for _, name := range a.Names {
-		for _, ip := range a.Addresses {
-			entries = append(entries, entry{Resolution: capture.Resolution{Name: name, Address: ip}, used: now})
-		}
-	}
-	t.history.add(entries, t.spec.Load().lists)
+	t.history.Answer(a.Names, a.Addresses, time.Now())
+	t.allow(a)
+}
+
+// allow follows the addition of an answer to the history.
+func (t *Tracker) allow(a podtap.Answer) {
+	t.history.Trim(t.spec.Load().Listed)
+	entries := entriesOf(a.Names, a.Addresses)
 	err := t.write(func() error {
 		if err := t.table.Add(t.spec.Load().elements(nil, entries)); err == nil {
 			return nil

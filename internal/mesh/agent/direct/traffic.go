@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"aether.io/aether/internal/mesh/agent/dnshistory"
 	"aether.io/aether/internal/mesh/agent/egresslog"
 	"aether.io/aether/internal/mesh/sockdiag"
 	"aether.io/aether/internal/model/mesh"
@@ -118,5 +119,5 @@ func (t *traffic) add(n Count, now time.Time) {
 func (t *traffic) expire(open map[Destination]uint64, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.counts, func(to Destination, n Count) bool { return open[to] == 0 && now.Sub(n.used) > retention })
+	maps.DeleteFunc(t.counts, func(to Destination, n Count) bool { return open[to] == 0 && now.Sub(n.used) > dnshistory.Retention })
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	meshv1 "aether.io/aether/api/mesh/v1"
+	"aether.io/aether/internal/mesh/agent/dnshistory"
 	"aether.io/aether/internal/mesh/observe"
 	"aether.io/aether/internal/mesh/podtap"
 	"aether.io/aether/internal/model/mesh"
@@ -60,8 +61,9 @@ type pod struct {
 	calls     observe.Calls
 	plaintext map[observe.Plaintext]bool
 	outside   map[netip.AddrPort][]observe.Opening
-	names     map[netip.Addr][]string
 	pooled    []netip.AddrPort // the destinations of the connections from before the watch
+	// history is never trimmed or expired, because a report names the destinations of the whole watch. maxEntries bounds it.
+	history dnshistory.History
 }
 
 func newRecording(c Config, namespace string) *recording {
@@ -86,7 +88,7 @@ func (r *recording) follow(ctx context.Context) {
 		for _, t := range targets {
 			uid := t.Sandbox.Pod.UID
 			if r.pods[uid] == nil {
-				r.pods[uid] = &pod{name: t.Sandbox.Pod.Name, plaintext: map[observe.Plaintext]bool{}, outside: map[netip.AddrPort][]observe.Opening{}, names: map[netip.Addr][]string{}}
+				r.pods[uid] = &pod{name: t.Sandbox.Pod.Name, plaintext: map[observe.Plaintext]bool{}, outside: map[netip.AddrPort][]observe.Opening{}}
 			}
 			r.pods[uid].record = cmp.Or(t.Record, r.pods[uid].record)
 		}
@@ -157,9 +159,13 @@ func (r *recording) tapConfig(t Target) podtap.Config {
 				}
 			})
 		},
-		Resolved: func(name string, ip netip.Addr) {
-			isNew := func() bool { return !slices.Contains(p.names[ip], name) && !r.inside.Has(netip.AddrPortFrom(ip, 0)) }
-			store(names, isNew, func() { p.names[ip] = append(p.names[ip], name) })
+		Resolved: func(a podtap.Answer) {
+			for _, name := range a.Names {
+				for _, ip := range a.Addresses {
+					isNew := func() bool { return !p.history.Has(name, ip) && !r.inside.Has(netip.AddrPortFrom(ip, 0)) }
+					store(names, isNew, func() { p.history.Add([]string{name}, ip, time.Now()) })
+				}
+			}
 		},
 		Lost: func(err error) {
 			r.problem("plaintext callers and outside destinations of pod %s may be missing: %v", p.name, err)
@@ -169,13 +175,13 @@ func (r *recording) tapConfig(t Target) podtap.Config {
 
 // lacks reports whether a connection adds to what is known. A proxy can send any number of other servers' names.
 func (p *pod) lacks(d podtap.Dial) bool {
-	names, openings, foreign := p.names[d.Remote.Addr()], p.outside[d.Remote], 0
+	ip, openings, foreign := d.Remote.Addr(), p.outside[d.Remote], 0
 	for _, o := range openings {
-		if !slices.Contains(names, o.Name) {
+		if !p.history.Has(o.Name, ip) {
 			foreign++
 		}
 	}
-	return !slices.Contains(openings, d.Opening) && (foreign < maxOpenings || slices.Contains(names, d.Name))
+	return !slices.Contains(openings, d.Opening) && (foreign < maxOpenings || p.history.Has(d.Name, ip))
 }
 
 func (r *recording) addCalls(entries []calllog.Entry) {
@@ -246,7 +252,7 @@ func (r *recording) outside(p *pod) (list []observe.Outside) {
 			continue
 		}
 		allows := func(host string) bool { return policies.Egress.Allows(host, uint32(to.Port())) }
-		o := observe.Outside{Address: to, Names: slices.Sorted(slices.Values(p.names[to.Addr()]))}
+		o := observe.Outside{Address: to, Names: slices.Sorted(slices.Values(p.history.Names(to.Addr())))}
 		o.Openings = slices.SortedFunc(slices.Values(p.outside[to]), func(a, b observe.Opening) int {
 			return cmp.Or(cmp.Compare(a.Sent, b.Sent), cmp.Compare(a.Name, b.Name))
 		})

@@ -120,8 +120,7 @@ func TestOutsideDestinations(t *testing.T) {
 	for _, to := range []string{"10.96.0.1:443", "169.254.20.10:53", "169.254.20.10:80", "192.0.2.1:443", "192.0.2.1:22"} {
 		tap.Outbound(podtap.Dial{Connection: sockdiag.Connection{Remote: netip.MustParseAddrPort(to)}, Opening: observe.Opening{Sent: observe.SentTLS}})
 	}
-	tap.Resolved("b.test", netip.MustParseAddr("192.0.2.1"))
-	tap.Resolved("a.test", netip.MustParseAddr("192.0.2.1"))
+	tap.Resolved(podtap.Answer{Names: []string{"b.test", "a.test"}, Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}})
 	const want = "[{169.254.20.10:80 [] false [{tls }]} {192.0.2.1:22 [a.test b.test] true [{tls }]} {192.0.2.1:443 [a.test] false [{tls }]}]"
 	if got := fmt.Sprint(n.read(t).Pods[0].Outside); got != want {
 		t.Errorf("got %s, want %s", got, want)
