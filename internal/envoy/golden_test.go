@@ -4,6 +4,8 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
+	"aether.io/aether/test/framework/patch"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files and delete unused ones")
@@ -111,27 +114,73 @@ func goldens() map[string]model {
 	}
 }
 
+func printResource(t *testing.T, m model) string {
+	t.Helper()
+	r, err := m.Resource()
+	if err != nil {
+		t.Fatal(err)
+	}
+	decoded, err := r.Any().UnmarshalNew()
+	if err != nil {
+		t.Fatal(err)
+	}
+	raw, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(decoded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body, err := yaml.JSONToYAML(raw)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "# " + r.Name.String() + "\n" + string(body)
+}
+
+// fullListener is the golden file that has a whole connection manager.
+const fullListener = "listener-http"
+
+// managerIndent precedes the fields of a connection manager in a printed listener.
+const managerIndent = "      "
+
+var printedManager = regexp.MustCompile(`(?m)^` + managerIndent + `'@type': .*\.HttpConnectionManager\n(` + managerIndent + `.*\n|\n)+`)
+
+// managerLines splits a printed connection manager, with one section for each field.
+func managerLines(manager string) (lines []patch.Line) {
+	field := ""
+	for line := range strings.Lines(manager) {
+		line = strings.TrimSuffix(strings.TrimPrefix(line, managerIndent), "\n")
+		if line != "" && strings.IndexAny(line, " -") != 0 {
+			field, _, _ = strings.Cut(line, ":")
+		}
+		lines = append(lines, patch.Line{Section: field, Text: line})
+	}
+	return lines
+}
+
+// abridgeManagers replaces the first connection manager with its differences from base, and each further one with its
+// differences from the previous one.
+func abridgeManagers(listener, base string) string {
+	baseName := "the connection manager of " + fullListener
+	return printedManager.ReplaceAllStringFunc(listener, func(manager string) string {
+		abridged := managerIndent + "differences from " + baseName + ": |\n"
+		for line := range strings.Lines(patch.Diff(managerLines(base), managerLines(manager))) {
+			abridged += managerIndent + "  " + line
+		}
+		base = manager
+		baseName = "the previous connection manager"
+		return abridged
+	})
+}
+
 func TestResourcesMatchGoldens(t *testing.T) {
+	base := printedManager.FindString(printResource(t, goldens()[fullListener]))
 	known := map[string]bool{}
 	for name, m := range goldens() {
 		t.Run(name, func(t *testing.T) {
-			r, err := m.Resource()
-			if err != nil {
-				t.Fatal(err)
+			text := printResource(t, m)
+			if name != fullListener {
+				text = abridgeManagers(text, base)
 			}
-			decoded, err := r.Any().UnmarshalNew()
-			if err != nil {
-				t.Fatal(err)
-			}
-			raw, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(decoded)
-			if err != nil {
-				t.Fatal(err)
-			}
-			body, err := yaml.JSONToYAML(raw)
-			if err != nil {
-				t.Fatal(err)
-			}
-			golden(t, name+".out.yaml", append([]byte("# "+r.Name.String()+"\n"), body...))
+			golden(t, name+".out.yaml", []byte(text))
 		})
 		known[name+".out.yaml"] = true
 	}

@@ -17,1238 +17,348 @@ filter_chains:
 - filters:
   - name: envoy.filters.network.http_connection_manager
     typed_config:
-      '@type': type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
-      access_log:
-      - filter:
-          and_filter:
-            filters:
-            - runtime_filter:
-                percent_sampled: {}
-                runtime_key: aether.access_log.enabled.shop/web/80
-                use_independent_randomness: true
-            - or_filter:
-                filters:
-                - status_code_filter:
-                    comparison:
-                      op: GE
-                      value:
-                        default_value: 500
-                        runtime_key: aether.access_log.failure_status
-                - response_flag_filter: {}
-                - and_filter:
-                    filters:
-                    - header_filter:
-                        header:
-                          name: content-type
-                          string_match:
-                            safe_regex:
-                              regex: application/grpc([+;].*)?
-                    - grpc_status_filter:
-                        statuses:
-                        - UNKNOWN
-                        - DEADLINE_EXCEEDED
-                        - UNIMPLEMENTED
-                        - INTERNAL
-                        - UNAVAILABLE
-                        - DATA_LOSS
-                    - extension_filter:
-                        name: envoy.access_loggers.extension_filters.cel
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.extensions.access_loggers.filters.cel.v3.ExpressionFilter
-                          expression: '"content-type" in response.headers && response.headers["content-type"].startsWith("application/grpc")
-                            && !response.headers["content-type"].startsWith("application/grpc-web")'
-                - metadata_filter:
-                    match_if_key_not_found: false
-                    matcher:
-                      filter: aether.firewall
-                      path:
-                      - key: result
-                      value:
-                        string_match:
-                          exact: denied
-                - metadata_filter:
-                    match_if_key_not_found: false
-                    matcher:
-                      filter: aether.firewall
-                      path:
-                      - key: result
-                      value:
-                        string_match:
-                          exact: audited
-                - runtime_filter:
-                    percent_sampled:
-                      numerator: 100
-                    runtime_key: aether.access_log.success_percent.shop/web/80
-                    use_independent_randomness: true
-        name: envoy.access_loggers.open_telemetry
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.open_telemetry.v3.OpenTelemetryAccessLogConfig
-          attributes:
-            values:
-            - key: aether.duration_ms
-              value:
-                string_value: '%DURATION%'
-            - key: aether.firewall.result
-              value:
-                string_value: '%DYNAMIC_METADATA(aether.firewall:result)%'
-            - key: aether.firewall.rules
-              value:
-                string_value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
-            - key: aether.firewall.skipped
-              value:
-                string_value: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
-            - key: aether.processor.skipped
-              value:
-                string_value: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
-            - key: aether.request_id
-              value:
-                string_value: '%REQ(X-REQUEST-ID)%'
-            - key: aether.route
-              value:
-                string_value: '%ROUTE_NAME%'
-            - key: aether.table
-              value:
-                string_value: shop/web/80
-            - key: client.address
-              value:
-                string_value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
-            - key: envoy.response_code_detail
-              value:
-                string_value: '%RESPONSE_CODE_DETAILS%'
-            - key: envoy.response_flags
-              value:
-                string_value: '%RESPONSE_FLAGS%'
-            - key: envoy.upstream_cluster
-              value:
-                string_value: '%UPSTREAM_CLUSTER%'
-            - key: envoy.upstream_failure
-              value:
-                string_value: '%UPSTREAM_TRANSPORT_FAILURE_REASON%'
-            - key: envoy.upstream_host
-              value:
-                string_value: '%UPSTREAM_HOST%'
-            - key: http.request.body.size
-              value:
-                string_value: '%BYTES_RECEIVED%'
-            - key: http.request.method
-              value:
-                string_value: '%REQ(:METHOD)%'
-            - key: http.response.body.size
-              value:
-                string_value: '%BYTES_SENT%'
-            - key: http.response.status_code
-              value:
-                string_value: '%RESPONSE_CODE%'
-            - key: network.peer.address
-              value:
-                string_value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
-            - key: network.protocol.name
-              value:
-                string_value: http
-            - key: network.protocol.version
-              value:
-                string_value: '%CEL(request.protocol == ''HTTP/2'' ? ''2'' : request.protocol
-                  == ''HTTP/3'' ? ''3'' : request.protocol == ''HTTP/1.0'' ? ''1.0''
-                  : ''1.1'')%'
-            - key: rpc.response.status_code
-              value:
-                string_value: '%GRPC_STATUS(SNAKE_STRING)%'
-            - key: server.address
-              value:
-                string_value: '%REQ(:AUTHORITY)%'
-            - key: server.port
-              value:
-                string_value: "80"
-            - key: tls.client.server_name
-              value:
-                string_value: '%REQUESTED_SERVER_NAME%'
-            - key: tls.protocol.version
-              value:
-                string_value: '%DOWNSTREAM_TLS_VERSION%'
-            - key: url.path
-              value:
-                string_value: '%PATH(NQ:ORIG_OR_PATH)%'
-            - key: url.scheme
-              value:
-                string_value: '%REQ(:SCHEME)%'
-            - key: user_agent.original
-              value:
-                string_value: '%REQ(USER-AGENT)%'
-          body:
-            string_value: '%REQ(:METHOD)% %PATH(NQ:ORIG_OR_PATH)% %RESPONSE_CODE%'
-          buffer_flush_interval: 1s
-          buffer_size_bytes: 16384
-          disable_builtin_labels: true
-          grpc_service:
-            envoy_grpc:
-              cluster_name: aether-otel
-              skip_envoy_headers: true
-          log_name: shop/web/80
-          resource_attributes:
-            values:
-            - key: service.name
-              value:
-                string_value: web
-          resource_detectors:
-          - name: envoy.tracers.opentelemetry.resource_detectors.static_config
-            typed_config:
-              '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.StaticConfigResourceDetectorConfig
-              attributes:
-                service.namespace: shop
-          - name: envoy.tracers.opentelemetry.resource_detectors.environment
-            typed_config:
-              '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.EnvironmentResourceDetectorConfig
-          stat_prefix: shop/web/80.
-      - filter:
-          runtime_filter:
-            percent_sampled: {}
-            runtime_key: aether.pod_stats.shop/web/80
-            use_independent_randomness: true
-        name: envoy.access_loggers.stats
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
-          counters:
-          - stat:
-              name: requests_total
-              tags:
-              - name: code
-                value_format: '%RESPONSE_CODE%'
-              - name: source_pod
-                value_format: '%CEL(xds.node.id)%'
-              - name: destination_pod
-                value_format: '%UPSTREAM_METADATA(aether:pod)%'
-              - name: destination_namespace
-                value_format: '%UPSTREAM_METADATA(aether:namespace)%'
-              - name: cluster
-                value_format: '%UPSTREAM_CLUSTER%'
-              - name: table
-                value_format: shop/web/80
-            value_fixed: "1"
-          histograms:
-          - stat:
-              name: request_duration_ms
-              tags:
-              - name: source_pod
-                value_format: '%CEL(xds.node.id)%'
-              - name: destination_pod
-                value_format: '%UPSTREAM_METADATA(aether:pod)%'
-              - name: destination_namespace
-                value_format: '%UPSTREAM_METADATA(aether:namespace)%'
-              - name: cluster
-                value_format: '%UPSTREAM_CLUSTER%'
-              - name: table
-                value_format: shop/web/80
-            unit: Milliseconds
-            value_format: '%DURATION%'
-          stats_scope:
-            enable_eviction: true
-            max_counters: 2000
-            max_histograms: 2000
-            prefix: aether_pod
-      - filter:
-          runtime_filter:
-            percent_sampled: {}
-            runtime_key: aether.top.enabled
-            use_independent_randomness: true
-        name: envoy.access_loggers.stats
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
-          counters:
-          - stat:
-              name: requests
-              tags:
-              - name: gateway
-                value_format: shop/web
-              - name: route
-                value_format: '%ROUTE_NAME%'
-              - name: cluster
-                value_format: '%UPSTREAM_CLUSTER%'
-              - name: code
-                value_format: '%RESPONSE_CODE%'
-              - name: grpc
-                value_format: '%GRPC_STATUS_NUMBER%'
-              - name: flags
-                value_format: '%RESPONSE_FLAGS%'
-              - name: access
-                value_format: '%RESP(x-aether-access):1%'
-              - name: tls
-                value_format: '%UPSTREAM_TLS_VERSION%'
-              - name: mesh
-                value_format: '%UPSTREAM_METADATA(envoy.transport_socket_match:mesh)%'
-              - name: plain
-                value_format: '%UPSTREAM_PROTOCOL%'
-            value_fixed: "1"
-          stats_scope:
-            enable_eviction: true
-            max_counters: 8000
-            max_gauges: 2000
-            max_histograms: 2000
-            prefix: aether_top
-            sharing_name: aether_top
-      - filter:
-          and_filter:
-            filters:
-            - runtime_filter:
-                percent_sampled: {}
-                runtime_key: aether.top.enabled
-                use_independent_randomness: true
-            - status_code_filter:
-                comparison:
-                  op: GE
-                  value:
-                    default_value: 100
-                    runtime_key: aether.top.min_status
-        name: envoy.access_loggers.stats
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
-          histograms:
-          - stat:
-              name: latency_us
-              tags:
-              - name: gateway
-                value_format: shop/web
-              - name: route
-                value_format: '%ROUTE_NAME%'
-              - name: cluster
-                value_format: '%UPSTREAM_CLUSTER%'
-            unit: Microseconds
-            value_format: '%COMMON_DURATION(DS_RX_BEG:DS_TX_BEG:us)%'
-          stats_scope:
-            enable_eviction: true
-            max_counters: 8000
-            max_gauges: 2000
-            max_histograms: 2000
-            prefix: aether_top
-            sharing_name: aether_top
-      - filter:
-          and_filter:
-            filters:
-            - runtime_filter:
-                percent_sampled: {}
-                runtime_key: aether.top.enabled
-                use_independent_randomness: true
-            - or_filter:
-                filters:
-                - status_code_filter:
-                    comparison:
-                      op: GE
-                      value:
-                        default_value: 400
-                        runtime_key: aether.top.error_status
-                - response_flag_filter: {}
-                - and_filter:
-                    filters:
-                    - header_filter:
-                        header:
-                          name: content-type
-                          string_match:
-                            prefix: application/grpc
-                    - grpc_status_filter:
-                        exclude: true
-                        statuses:
-                        - OK
-        name: envoy.access_loggers.stats
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
-          counters:
-          - stat:
-              name: errors
-              tags:
-              - name: gateway
-                value_format: shop/web
-              - name: route
-                value_format: '%ROUTE_NAME%'
-              - name: cluster
-                value_format: '%UPSTREAM_CLUSTER%'
-              - name: code
-                value_format: '%RESPONSE_CODE%'
-              - name: grpc
-                value_format: '%GRPC_STATUS_NUMBER%'
-              - name: flags
-                value_format: '%RESPONSE_FLAGS%'
-              - name: access
-                value_format: '%RESP(x-aether-access):1%'
-              - name: tls
-                value_format: '%UPSTREAM_TLS_VERSION%'
-              - name: mesh
-                value_format: '%UPSTREAM_METADATA(envoy.transport_socket_match:mesh)%'
-              - name: plain
-                value_format: '%UPSTREAM_PROTOCOL%'
-              - name: address
-                value_format: '%UPSTREAM_HOST%'
-              - name: target_port
-                value_format: '%UPSTREAM_HOST_NAME%'
-              - name: namespace
-                value_format: '%UPSTREAM_METADATA(aether:namespace)%'
-              - name: pod
-                value_format: '%UPSTREAM_METADATA(aether:pod)%'
-              - name: details
-                value_format: '%CEL(response.code_details):1000%'
-              - name: version
-                value_format: '%UPSTREAM_PROTOCOL%'
-              - name: peer_failure
-                value_format: '%DYNAMIC_METADATA(aether.failure:reason):200%'
-            value_fixed: "1"
-          stats_scope:
-            enable_eviction: true
-            max_counters: 2000
-            prefix: aether_top
-            sharing_name: errors
-      - filter:
-          runtime_filter:
-            percent_sampled: {}
-            runtime_key: aether.top.enabled
-            use_independent_randomness: true
-        name: envoy.access_loggers.stats
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
-          counters:
-          - stat:
-              name: endpoints
-              tags:
-              - name: address
-                value_format: '%UPSTREAM_HOST%'
-              - name: target_port
-                value_format: '%UPSTREAM_HOST_NAME%'
-              - name: namespace
-                value_format: '%UPSTREAM_METADATA(aether:namespace)%'
-              - name: pod
-                value_format: '%UPSTREAM_METADATA(aether:pod)%'
-              - name: cluster
-                value_format: '%UPSTREAM_CLUSTER%'
-              - name: code
-                value_format: '%RESPONSE_CODE%'
-              - name: grpc
-                value_format: '%GRPC_STATUS_NUMBER%'
-              - name: flags
-                value_format: '%RESPONSE_FLAGS%'
-              - name: access
-                value_format: '%RESP(x-aether-access):1%'
-            value_fixed: "1"
-          stats_scope:
-            enable_eviction: true
-            max_counters: 4000
-            prefix: aether_top
-            sharing_name: endpoints
-      - filter:
-          and_filter:
-            filters:
-            - runtime_filter:
-                percent_sampled: {}
-                runtime_key: aether.top.enabled
-                use_independent_randomness: true
-            - or_filter:
-                filters:
-                - status_code_filter:
-                    comparison:
-                      value:
-                        default_value: 404
-                        runtime_key: aether.top.unmatched_status
-                - header_filter:
-                    header:
-                      name: content-type
-                      string_match:
-                        prefix: application/grpc
-            - extension_filter:
-                name: envoy.access_loggers.extension_filters.cel
-                typed_config:
-                  '@type': type.googleapis.com/envoy.extensions.access_loggers.filters.cel.v3.ExpressionFilter
-                  expression: (!has(xds.route_name) || xds.route_name.endsWith('|404'))
-        name: envoy.access_loggers.stats
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.stats.v3.Config
-          counters:
-          - stat:
-              name: unmatched
-              tags:
-              - name: gateway
-                value_format: shop/web
-              - name: authority
-                value_format: '%REQ(:AUTHORITY):260%'
-              - name: path
-                value_format: '%PATH(NQ:PATH):200%'
-            value_fixed: "1"
-          stats_scope:
-            enable_eviction: true
-            max_counters: 500
-            prefix: aether_top
-            sharing_name: unmatched
-      - filter:
-          status_code_filter:
-            comparison:
-              op: GE
-              value:
-                default_value: 1000
-                runtime_key: aether.tap.min_status
-        name: envoy.access_loggers.http_grpc
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.access_loggers.grpc.v3.HttpGrpcAccessLogConfig
-          common_config:
-            buffer_flush_interval: 0.500s
-            buffer_size_bytes: 65536
-            custom_tags:
-            - tag: tap
-              value: |-
-                %FILTER_CHAIN_NAME%
-
-                %ROUTE_NAME%
-                %UPSTREAM_CLUSTER%
-                %RESPONSE_CODE%
-                %GRPC_STATUS_NUMBER%
-                %RESPONSE_FLAGS%
-                %UPSTREAM_TLS_VERSION%
-                %UPSTREAM_METADATA(envoy.transport_socket_match:mesh)%
-                %UPSTREAM_PROTOCOL%
-                %REQ(:METHOD)%
-                %UPSTREAM_REMOTE_ADDRESS%
-                %RESPONSE_CODE_DETAILS%
-                %FILTER_STATE(aether.target:PLAIN)%
-                %RESP(x-aether-access):1%
-                %UPSTREAM_HOST%
-                %UPSTREAM_HOST_NAME%
-                %UPSTREAM_METADATA(aether:namespace)%
-                %UPSTREAM_METADATA(aether:pod)%
-                %UPSTREAM_PROTOCOL%
-                %DYNAMIC_METADATA(aether.failure:reason):200%
-                %DYNAMIC_METADATA(aether.firewall:result)%
-                %DYNAMIC_METADATA(aether.firewall:rules)%
-                %FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%
-                %FILTER_STATE(aether.policy.process:FIELD:failed_open)%
-            grpc_service:
-              envoy_grpc:
-                cluster_name: aether-xds
-            log_name: tap
-            transport_api_version: V3
-      common_http_protocol_options:
-        headers_with_underscores_action: DROP_HEADER
-        max_headers_count: 500
-      delayed_close_timeout: 0s
-      early_header_mutation_extensions:
-      - name: envoy.http.early_header_mutation.header_mutation
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.http.early_header_mutation.header_mutation.v3.HeaderMutation
-          mutations:
-          - remove_on_match:
-              key_matcher:
-                prefix: x-envoy-
-          - remove_on_match:
-              key_matcher:
-                prefix: x-forwarded-
-          - remove: forwarded
-          - remove: x-real-ip
-          - append:
-              append_action: OVERWRITE_IF_EXISTS_OR_ADD
-              header:
-                key: x-aether-scope
-                value: shop/web/80|*
-          - append:
-              header:
-                key: x-envoy-aether-policy
-                value: "2"
-          - append:
-              header:
-                key: x-forwarded-host
-                value: '%REQ(:AUTHORITY)%'
-          - append:
-              header:
-                key: x-forwarded-port
-                value: "80"
-          - append:
-              header:
-                key: x-forwarded-for
-                value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
-          - remove: x-aether-traceparent
-          - append:
-              header:
-                key: x-aether-traceparent
-                value: '%REQ(traceparent)%'
-          - remove: traceparent
-          - remove: x-aether-tracestate
-          - append:
-              header:
-                key: x-aether-tracestate
-                value: '%REQ(tracestate)%'
-          - remove: tracestate
-      http_filters:
-      - name: aether.rare
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-          matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: create
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                      filter_chain:
-                        typed_config:
-                        - name: aether.linger
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-                            default_source_code:
-                              inline_string: |
-                                function envoy_on_response(handle)
-                                  local headers, info = handle:headers(), handle:streamInfo()
-                                  local status = tonumber(headers:get(":status"))
-                                  local method, details, length = headers:get("proxy-connection"):match("^([^;]*);(.*);(.*)")
-                                  if status == 101 or method == "CONNECT" or details:find("^http") or info:protocol() == "HTTP/2" then
-                                    return
-                                  end
-                                  local path, client = "/upload", info:downstreamDirectRemoteAddress()
-                                  if client:find("^envoy:") then
-                                    client = info:downstreamRemoteAddress()
-                                    local is_large = (tonumber(length) or math.huge) > 4096
-                                    if is_large and (status >= 300 or headers:get("content-length")) then
-                                      path = path .. "?await"
-                                    end
-                                  end
-                                  local call = {[":method"] = "POST", [":authority"] = "aether", [":path"] = path, ["aether-client"] = client}
-                                  pcall(handle.httpCall, handle, "aether-linger", call, nil, {timeout_ms = 5000, trace_sampled = false})
-                                end
-                            shared_vm_id: aether.linger
-                        - name: aether.linger.describe
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
-                            mutations:
-                              response_mutations:
-                              - append:
-                                  append_action: OVERWRITE_IF_EXISTS_OR_ADD
-                                  header:
-                                    key: proxy-connection
-                                    value: '%REQ(:METHOD)%;%RESPONSE_CODE_DETAILS%;%REQ(CONTENT-LENGTH)%'
-                        - name: aether.failure
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-                            response_rules:
-                            - header: x-aether-retriable
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                                value: '- unreported'
-                              remove: true
-                            - header: x-aether-failure
-                              on_header_present:
-                                key: reason
-                                metadata_namespace: aether.failure
-                              remove: true
-                predicate:
-                  single_predicate:
-                    input:
-                      name: proxy-connection
-                      typed_config:
-                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
-                        header_name: proxy-connection
-                    value_match:
-                      exact: ;
-            on_no_match:
-              matcher:
-                matcher_list:
-                  matchers:
-                  - on_match:
-                      action:
-                        name: create
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                          filter_chain:
-                            typed_config:
-                            - name: aether.failure
-                              typed_config:
-                                '@type': type.googleapis.com/envoy.extensions.filters.http.header_to_metadata.v3.Config
-                                response_rules:
-                                - header: x-aether-retriable
-                                  on_header_present:
-                                    key: reason
-                                    metadata_namespace: aether.failure
-                                    value: '- unreported'
-                                  remove: true
-                                - header: x-aether-failure
-                                  on_header_present:
-                                    key: reason
-                                    metadata_namespace: aether.failure
-                                  remove: true
-                    predicate:
-                      single_predicate:
-                        input:
-                          name: x-aether-failure
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.type.matcher.v3.HttpResponseHeaderMatchInput
-                            header_name: x-aether-failure
-                        value_match:
-                          contains: ' '
-      - name: aether.guard
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
-          extension_config:
-            name: aether.guard
-            typed_config:
-              '@type': type.googleapis.com/envoy.extensions.filters.http.rbac.v3.RBAC
-              rules:
-                action: DENY
-                policies:
-                  ambiguous-request:
-                    permissions:
-                    - any: true
-                    principals:
-                    - any: true
-          xds_matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: skip
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
-                predicate:
-                  not_matcher:
-                    or_matcher:
-                      predicate:
-                      - single_predicate:
-                          input:
-                            name: authority
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :authority
-                          value_match:
-                            contains: ','
-                      - single_predicate:
-                          input:
-                            name: method
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :method
-                          value_match:
-                            safe_regex:
-                              google_re2: {}
-                              regex: '[^a-z]*[a-z]\C*'
-      - name: aether.miss
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-          default_source_code:
-            inline_string: |
-              local mark = ": normalized"
-
-              local function element(text, from)
-                return text:sub(from, (text:find(":", from, true) or 0) - 1)
-              end
-
-              local function normalize(host)
-                host = host:lower()
-                return host:sub(-1) == "." and host:sub(1, -2) or host
-              end
-
-              function envoy_on_request(handle)
-                local headers = handle:headers()
-                local key = headers:get("x-aether-scope") or ""
-                local bar = key:find("|", 1, true)
-                local again = key:sub(-#mark) == mark
-                if bar == nil or again and handle:streamInfo():routeName() ~= "" then
-                  return
-                end
-                local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
-                if tried == untried then
-                  untried = normalize(element(headers:get(":authority") or "", 1))
-                elseif not again and normalize(tried) ~= tried then
-                  return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
-                end
-                headers:replace("x-aether-scope", prefix .. untried)
-                handle:metadata()
-                if handle:streamInfo():routeName() == "" then
-                  headers:replace("x-aether-scope", prefix .. "*others")
-                end
-              end
-          shared_vm_id: aether.miss
-      - name: aether.miss
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
-          extension_config:
-            name: aether.miss
-            typed_config:
-              '@type': type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
-              default_source_code:
-                inline_string: |
-                  local mark = ": normalized"
-
-                  local function element(text, from)
-                    return text:sub(from, (text:find(":", from, true) or 0) - 1)
-                  end
-
-                  local function normalize(host)
-                    host = host:lower()
-                    return host:sub(-1) == "." and host:sub(1, -2) or host
-                  end
-
-                  function envoy_on_request(handle)
-                    local headers = handle:headers()
-                    local key = headers:get("x-aether-scope") or ""
-                    local bar = key:find("|", 1, true)
-                    local again = key:sub(-#mark) == mark
-                    if bar == nil or again and handle:streamInfo():routeName() ~= "" then
-                      return
-                    end
-                    local prefix, tried, untried = key:sub(1, bar), element(key, bar + 1), "*"
-                    if tried == untried then
-                      untried = normalize(element(headers:get(":authority") or "", 1))
-                    elseif not again and normalize(tried) ~= tried then
-                      return headers:replace("x-aether-scope", prefix .. normalize(tried) .. mark)
-                    end
-                    headers:replace("x-aether-scope", prefix .. untried)
-                    handle:metadata()
-                    if handle:streamInfo():routeName() == "" then
-                      headers:replace("x-aether-scope", prefix .. "*others")
-                    end
-                  end
-              shared_vm_id: aether.miss
-          xds_matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: skip
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
-                predicate:
-                  not_matcher:
-                    single_predicate:
-                      input:
-                        name: scope
-                        typed_config:
-                          '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                          header_name: x-aether-scope
-                      value_match:
-                        suffix: ': normalized'
-      - name: aether.trailers
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
-          mutations:
-            request_mutations:
-            - append:
-                header:
-                  key: traceparent
-                  value: '%REQ(x-aether-traceparent)%'
-            - remove: x-aether-traceparent
-            - append:
-                header:
-                  key: tracestate
-                  value: '%REQ(x-aether-tracestate)%'
-            - remove: x-aether-tracestate
-            request_trailers_mutations:
-            - remove_on_match:
-                key_matcher:
-                  prefix: x-forwarded-
-            - remove: forwarded
-            - remove: x-real-ip
-            - remove_on_match:
-                key_matcher:
-                  prefix: x-envoy-
-            - remove: x-aether-scope
-            - remove: host
-            - remove: connection
-            - remove: content-length
-            - remove: keep-alive
-            - remove: proxy-connection
-            - remove: te
-            - remove: trailer
-            - remove: transfer-encoding
-            - remove: upgrade
-            response_mutations:
-            - append:
-                append_action: OVERWRITE_IF_EXISTS_OR_ADD
-                header:
-                  key: proxy-connection
-                  value: '%REQUEST_DURATION%;'
-      - name: aether.trace
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
-          extension_config:
-            name: aether.trace
-            typed_config:
-              '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-          xds_matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: aether.trace
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
-                      filter_chain:
-                        typed_config:
-                        - name: aether.trace.mark
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
-                            mutations:
-                              request_mutations:
-                              - append:
-                                  append_action: OVERWRITE_IF_EXISTS_OR_ADD
-                                  header:
-                                    key: x-envoy-force-trace
-                                    value: "true"
-                              - append:
-                                  append_action: OVERWRITE_IF_EXISTS_OR_ADD
-                                  header:
-                                    key: traceparent
-                                    value: 00-%TRACE_ID%-%SPAN_ID%-01
-                              - remove: tracestate
-                        - name: aether.trace.again
-                          typed_config:
-                            '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
-                            clear_route_cache: true
-                            on_request_headers:
-                            - factory_key: envoy.string
-                              format_string:
-                                text_format_source:
-                                  inline_string: traced
-                              object_key: aether.trace
-                      sample_percent:
-                        default_value:
-                          denominator: MILLION
-                        runtime_key: aether.trace.sample.shop/web/80
-                predicate:
-                  single_predicate:
-                    input:
-                      name: scope
-                      typed_config:
-                        '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                        header_name: x-aether-scope
-                    value_match:
-                      prefix: shop/web/80|
-      - disabled: true
-        name: envoy.filters.http.cors
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
-      - disabled: true
-        name: aether.target
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
-          on_request_headers:
-          - factory_key: envoy.string
-            format_string:
-              text_format_source:
-                inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
-            object_key: aether.target
-      - name: aether.miss
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
-          default_filter_chain:
-            filters:
-            - name: envoy.filters.http.cors
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.cors.v3.Cors
-            - name: aether.target
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
-                on_request_headers:
-                - factory_key: envoy.string
-                  format_string:
-                    text_format_source:
-                      inline_string: '%REQ(:AUTHORITY)% %PATH(NQ:PATH)%'
-                  object_key: aether.target
-      - name: aether.policy
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
-          default_filter_chain:
-            filters:
-            - name: aether.policy.select
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
-            - name: aether.policy.address
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.client_limit
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.login
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.authenticate
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.authorize
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.limit
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.content
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.firewall
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.process
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.restore
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.policy.buffer
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-      - disabled: true
-        name: aether.policy.lone
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-      - disabled: true
-        name: aether.session
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
-      - name: aether.miss
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.filter_chain.v3.FilterChainConfig
-          default_filter_chain:
-            filters:
-            - name: aether.policy.lone
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
-            - name: aether.session
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.filters.http.stateful_session.v3.StatefulSession
-      - name: aether.retry
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
-          extension_config:
-            name: aether.retry
-            typed_config:
-              '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
-              mutations:
-                request_mutations:
-                - append:
-                    append_action: OVERWRITE_IF_EXISTS_OR_ADD
-                    header:
-                      key: x-envoy-retry-on
-                      value: reset
-          xds_matcher:
-            matcher_list:
-              matchers:
-              - on_match:
-                  action:
-                    name: skip
-                    typed_config:
-                      '@type': type.googleapis.com/envoy.extensions.filters.common.matcher.action.v3.SkipFilter
-                predicate:
-                  not_matcher:
-                    or_matcher:
-                      predicate:
-                      - single_predicate:
-                          input:
-                            name: method
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :method
-                          value_match:
-                            exact: GET
-                      - single_predicate:
-                          input:
-                            name: method
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :method
-                          value_match:
-                            exact: HEAD
-                      - single_predicate:
-                          input:
-                            name: method
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :method
-                          value_match:
-                            exact: PUT
-                      - single_predicate:
-                          input:
-                            name: method
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :method
-                          value_match:
-                            exact: DELETE
-                      - single_predicate:
-                          input:
-                            name: method
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :method
-                          value_match:
-                            exact: OPTIONS
-                      - single_predicate:
-                          input:
-                            name: method
-                            typed_config:
-                              '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
-                              header_name: :method
-                          value_match:
-                            exact: TRACE
-      - name: envoy.filters.http.router
-        typed_config:
-          '@type': type.googleapis.com/envoy.extensions.filters.http.router.v3.Router
-          suppress_envoy_headers: true
-      http_protocol_options:
-        accept_http_10: true
-        allow_custom_methods: true
-        default_host_for_http_10: '[::]'
-        enable_trailers: true
-        ignore_http_11_upgrade:
-        - safe_regex:
-            regex: (?i)(?:[^w].*|w(?:[^e].*|e(?:[^b].*|b(?:[^s].*|s(?:[^o].*|o(?:[^c].*|c(?:[^k].*|k(?:[^e].*|e(?:[^t].*|t.+)?)?)?)?)?)?)?)?)?
-      http2_protocol_options:
-        allow_connect: true
-        connection_keepalive:
-          interval: 300s
-          timeout: 300s
-        max_concurrent_streams: 100
-      internal_address_config:
-        cidr_ranges:
-        - address_prefix: 255.255.255.255
-          prefix_len: 32
-      local_reply_config:
-        mappers:
-        - filter:
-            status_code_filter:
-              comparison:
-                value:
-                  default_value: 507
-                  runtime_key: aether.local_reply.not_kept
-          status_code: 503
-        - body:
-            inline_string: The method must be in upper case.
-          filter:
-            header_filter:
-              header:
-                name: :method
-                string_match:
-                  safe_regex:
-                    regex: '[^a-z]*[a-z]\C*'
-          status_code: 400
-        - body:
-            inline_string: ""
-          filter:
-            or_filter:
-              filters:
-              - status_code_filter:
-                  comparison:
-                    value:
-                      default_value: 204
-                      runtime_key: aether.local_reply.no_content
-              - status_code_filter:
-                  comparison:
-                    value:
-                      default_value: 304
-                      runtime_key: aether.local_reply.not_modified
-      normalize_path: true
-      path_with_escaped_slashes_action: KEEP_UNCHANGED
-      request_headers_timeout: 10s
-      scoped_routes:
-        name: aether
-        rds_config_source:
-          ads: {}
-          initial_fetch_timeout: 0s
-          resource_api_version: V3
-        scope_key_builder:
-          fragments:
-          - header_value_extractor:
-              element_separator: ':'
-              index: 0
-              name: x-aether-scope
-        scoped_rds:
-          scoped_rds_config_source:
-            ads: {}
-            initial_fetch_timeout: 0s
-            resource_api_version: V3
-      server_header_transformation: PASS_THROUGH
-      skip_xff_append: true
-      stat_prefix: shop/web/80
-      stream_flush_timeout: 86400s
-      tracing:
-        client_sampling: {}
-        custom_tags:
-        - tag: aether.duration_ms
-          value: '%DURATION%'
-        - tag: aether.firewall.result
-          value: '%DYNAMIC_METADATA(aether.firewall:result)%'
-        - tag: aether.firewall.rules
-          value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
-        - tag: aether.firewall.skipped
-          value: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
-        - tag: aether.processor.skipped
-          value: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
-        - tag: aether.request_id
-          value: '%REQ(X-REQUEST-ID)%'
-        - tag: aether.route
-          value: '%ROUTE_NAME%'
-        - tag: aether.table
-          value: shop/web/80
-        - tag: client.address
-          value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
-        - tag: envoy.response_code_detail
-          value: '%RESPONSE_CODE_DETAILS%'
-        - tag: envoy.response_flags
-          value: '%RESPONSE_FLAGS%'
-        - tag: envoy.upstream_cluster
-          value: '%UPSTREAM_CLUSTER%'
-        - tag: envoy.upstream_failure
-          value: '%UPSTREAM_TRANSPORT_FAILURE_REASON%'
-        - tag: envoy.upstream_host
-          value: '%UPSTREAM_HOST%'
-        - tag: grpc.path
-          value: '%PATH(NQ:ORIG_OR_PATH)%'
-        - tag: http.request.body.size
-          value: '%BYTES_RECEIVED%'
-        - tag: http.request.method
-          value: '%REQ(:METHOD)%'
-        - tag: http.response.body.size
-          value: '%BYTES_SENT%'
-        - tag: http.response.status_code
-          value: '%RESPONSE_CODE%'
-        - tag: http.url
-          value: '%REQ(:SCHEME)%://%REQ(:AUTHORITY)%%PATH(NQ:ORIG_OR_PATH)%'
-        - tag: network.peer.address
-          value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
-        - tag: network.protocol.name
-          value: http
-        - tag: network.protocol.version
-          value: '%CEL(request.protocol == ''HTTP/2'' ? ''2'' : request.protocol ==
-            ''HTTP/3'' ? ''3'' : request.protocol == ''HTTP/1.0'' ? ''1.0'' : ''1.1'')%'
-        - tag: rpc.response.status_code
-          value: '%GRPC_STATUS(SNAKE_STRING)%'
-        - tag: server.address
-          value: '%REQ(:AUTHORITY)%'
-        - tag: server.port
-          value: "80"
-        - tag: tls.client.server_name
-          value: '%REQUESTED_SERVER_NAME%'
-        - tag: tls.protocol.version
-          value: '%DOWNSTREAM_TLS_VERSION%'
-        - tag: url.path
-          value: '%PATH(NQ:ORIG_OR_PATH)%'
-        - tag: url.scheme
-          value: '%REQ(:SCHEME)%'
-        - tag: user_agent.original
-          value: '%REQ(USER-AGENT)%'
-        no_context_propagation: true
-        operation: '%REQ(:METHOD)% %ROUTE_NAME%'
-        provider:
-          name: envoy.tracers.opentelemetry
-          typed_config:
-            '@type': type.googleapis.com/envoy.config.trace.v3.OpenTelemetryConfig
-            grpc_service:
-              envoy_grpc:
-                cluster_name: aether-otel
-                skip_envoy_headers: true
-            max_cache_size: 1024
-            resource_detectors:
-            - name: envoy.tracers.opentelemetry.resource_detectors.static_config
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.StaticConfigResourceDetectorConfig
-                attributes:
-                  service.namespace: shop
-            - name: envoy.tracers.opentelemetry.resource_detectors.environment
-              typed_config:
-                '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.EnvironmentResourceDetectorConfig
-            service_name: web
-        random_sampling: {}
-      upgrade_configs:
-      - upgrade_type: websocket
-      use_remote_address: true
+      differences from the connection manager of listener-http: |
+        @@ access_log
+                       runtime_key: aether.access_log.success_percent.shop/web/80
+                       use_independent_randomness: true
+        -  name: envoy.access_loggers.file
+        +  name: envoy.access_loggers.open_telemetry
+        @@ access_log
+           typed_config:
+        -    '@type': type.googleapis.com/envoy.extensions.access_loggers.file.v3.FileAccessLog
+        -    log_format:
+        -      json_format:
+        -        bytes_received: '%BYTES_RECEIVED%'
+        -        bytes_sent: '%BYTES_SENT%'
+        -        client_address: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
+        -        details: '%RESPONSE_CODE_DETAILS%'
+        -        duration_ms: '%DURATION%'
+        -        firewall: '%DYNAMIC_METADATA(aether.firewall:result)%'
+        -        firewall_rules: '%DYNAMIC_METADATA(aether.firewall:rules)%'
+        -        firewall_skipped: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
+        -        flags: '%RESPONSE_FLAGS%'
+        -        grpc_status: '%GRPC_STATUS(SNAKE_STRING)%'
+        -        host: '%REQ(:AUTHORITY)%'
+        -        method: '%REQ(:METHOD)%'
+        -        path: '%PATH(NQ:ORIG_OR_PATH)%'
+        -        processor_skipped: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
+        -        protocol: '%PROTOCOL%'
+        -        request_id: '%REQ(X-REQUEST-ID)%'
+        -        route: '%ROUTE_NAME%'
+        -        status: '%RESPONSE_CODE%'
+        -        table: shop/web/80
+        -        time: '%START_TIME%'
+        -        tls_server_name: '%REQUESTED_SERVER_NAME%'
+        -        tls_version: '%DOWNSTREAM_TLS_VERSION%'
+        -        upstream_cluster: '%UPSTREAM_CLUSTER%'
+        -        upstream_failure: '%UPSTREAM_TRANSPORT_FAILURE_REASON%'
+        -        upstream_host: '%UPSTREAM_HOST%'
+        -        user_agent: '%REQ(USER-AGENT)%'
+        -    path: /dev/stdout
+        +    '@type': type.googleapis.com/envoy.extensions.access_loggers.open_telemetry.v3.OpenTelemetryAccessLogConfig
+        +    attributes:
+        +      values:
+        +      - key: aether.duration_ms
+        +        value:
+        +          string_value: '%DURATION%'
+        +      - key: aether.firewall.result
+        +        value:
+        +          string_value: '%DYNAMIC_METADATA(aether.firewall:result)%'
+        +      - key: aether.firewall.rules
+        +        value:
+        +          string_value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
+        +      - key: aether.firewall.skipped
+        +        value:
+        +          string_value: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
+        +      - key: aether.processor.skipped
+        +        value:
+        +          string_value: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
+        +      - key: aether.request_id
+        +        value:
+        +          string_value: '%REQ(X-REQUEST-ID)%'
+        +      - key: aether.route
+        +        value:
+        +          string_value: '%ROUTE_NAME%'
+        +      - key: aether.table
+        +        value:
+        +          string_value: shop/web/80
+        +      - key: client.address
+        +        value:
+        +          string_value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
+        +      - key: envoy.response_code_detail
+        +        value:
+        +          string_value: '%RESPONSE_CODE_DETAILS%'
+        +      - key: envoy.response_flags
+        +        value:
+        +          string_value: '%RESPONSE_FLAGS%'
+        +      - key: envoy.upstream_cluster
+        +        value:
+        +          string_value: '%UPSTREAM_CLUSTER%'
+        +      - key: envoy.upstream_failure
+        +        value:
+        +          string_value: '%UPSTREAM_TRANSPORT_FAILURE_REASON%'
+        +      - key: envoy.upstream_host
+        +        value:
+        +          string_value: '%UPSTREAM_HOST%'
+        +      - key: http.request.body.size
+        +        value:
+        +          string_value: '%BYTES_RECEIVED%'
+        +      - key: http.request.method
+        +        value:
+        +          string_value: '%REQ(:METHOD)%'
+        +      - key: http.response.body.size
+        +        value:
+        +          string_value: '%BYTES_SENT%'
+        +      - key: http.response.status_code
+        +        value:
+        +          string_value: '%RESPONSE_CODE%'
+        +      - key: network.peer.address
+        +        value:
+        +          string_value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
+        +      - key: network.protocol.name
+        +        value:
+        +          string_value: http
+        +      - key: network.protocol.version
+        +        value:
+        +          string_value: '%CEL(request.protocol == ''HTTP/2'' ? ''2'' : request.protocol
+        +            == ''HTTP/3'' ? ''3'' : request.protocol == ''HTTP/1.0'' ? ''1.0''
+        +            : ''1.1'')%'
+        +      - key: rpc.response.status_code
+        +        value:
+        +          string_value: '%GRPC_STATUS(SNAKE_STRING)%'
+        +      - key: server.address
+        +        value:
+        +          string_value: '%REQ(:AUTHORITY)%'
+        +      - key: server.port
+        +        value:
+        +          string_value: "80"
+        +      - key: tls.client.server_name
+        +        value:
+        +          string_value: '%REQUESTED_SERVER_NAME%'
+        +      - key: tls.protocol.version
+        +        value:
+        +          string_value: '%DOWNSTREAM_TLS_VERSION%'
+        +      - key: url.path
+        +        value:
+        +          string_value: '%PATH(NQ:ORIG_OR_PATH)%'
+        +      - key: url.scheme
+        +        value:
+        +          string_value: '%REQ(:SCHEME)%'
+        +      - key: user_agent.original
+        +        value:
+        +          string_value: '%REQ(USER-AGENT)%'
+        +    body:
+        +      string_value: '%REQ(:METHOD)% %PATH(NQ:ORIG_OR_PATH)% %RESPONSE_CODE%'
+        +    buffer_flush_interval: 1s
+        +    buffer_size_bytes: 16384
+        +    disable_builtin_labels: true
+        +    grpc_service:
+        +      envoy_grpc:
+        +        cluster_name: aether-otel
+        +        skip_envoy_headers: true
+        +    log_name: shop/web/80
+        +    resource_attributes:
+        +      values:
+        +      - key: service.name
+        +        value:
+        +          string_value: web
+        +    resource_detectors:
+        +    - name: envoy.tracers.opentelemetry.resource_detectors.static_config
+        +      typed_config:
+        +        '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.StaticConfigResourceDetectorConfig
+        +        attributes:
+        +          service.namespace: shop
+        +    - name: envoy.tracers.opentelemetry.resource_detectors.environment
+        +      typed_config:
+        +        '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.EnvironmentResourceDetectorConfig
+        +    stat_prefix: shop/web/80.
+        @@ early_header_mutation_extensions
+                   value: '%REQ(:AUTHORITY)%'
+             - append:
+                 header:
+        +          key: x-forwarded-port
+        +          value: "80"
+        +    - append:
+        +        header:
+        @@ early_header_mutation_extensions
+                   key: x-forwarded-for
+                   value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
+        +    - remove: x-aether-traceparent
+        +    - append:
+        +        header:
+        +          key: x-aether-traceparent
+        +          value: '%REQ(traceparent)%'
+        +    - remove: traceparent
+        +    - remove: x-aether-tracestate
+        +    - append:
+        +        header:
+        +          key: x-aether-tracestate
+        +          value: '%REQ(tracestate)%'
+        +    - remove: tracestate
+        @@ http_filters
+             '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
+             mutations:
+        +      request_mutations:
+        +      - append:
+        +          header:
+        +            key: traceparent
+        +            value: '%REQ(x-aether-traceparent)%'
+        +      - remove: x-aether-traceparent
+        +      - append:
+        +          header:
+        +            key: tracestate
+        +            value: '%REQ(x-aether-tracestate)%'
+        +      - remove: x-aether-tracestate
+        @@ http_filters
+                     key: proxy-connection
+                     value: '%REQUEST_DURATION%;'
+        +- name: aether.trace
+        +  typed_config:
+        +    '@type': type.googleapis.com/envoy.extensions.common.matching.v3.ExtensionWithMatcher
+        +    extension_config:
+        +      name: aether.trace
+        +      typed_config:
+        +        '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.Composite
+        +    xds_matcher:
+        +      matcher_list:
+        +        matchers:
+        +        - on_match:
+        +            action:
+        +              name: aether.trace
+        +              typed_config:
+        +                '@type': type.googleapis.com/envoy.extensions.filters.http.composite.v3.ExecuteFilterAction
+        +                filter_chain:
+        +                  typed_config:
+        +                  - name: aether.trace.mark
+        +                    typed_config:
+        +                      '@type': type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
+        +                      mutations:
+        +                        request_mutations:
+        +                        - append:
+        +                            append_action: OVERWRITE_IF_EXISTS_OR_ADD
+        +                            header:
+        +                              key: x-envoy-force-trace
+        +                              value: "true"
+        +                        - append:
+        +                            append_action: OVERWRITE_IF_EXISTS_OR_ADD
+        +                            header:
+        +                              key: traceparent
+        +                              value: 00-%TRACE_ID%-%SPAN_ID%-01
+        +                        - remove: tracestate
+        +                  - name: aether.trace.again
+        +                    typed_config:
+        +                      '@type': type.googleapis.com/envoy.extensions.filters.http.set_filter_state.v3.Config
+        +                      clear_route_cache: true
+        +                      on_request_headers:
+        +                      - factory_key: envoy.string
+        +                        format_string:
+        +                          text_format_source:
+        +                            inline_string: traced
+        +                        object_key: aether.trace
+        +                sample_percent:
+        +                  default_value:
+        +                    denominator: MILLION
+        +                  runtime_key: aether.trace.sample.shop/web/80
+        +          predicate:
+        +            single_predicate:
+        +              input:
+        +                name: scope
+        +                typed_config:
+        +                  '@type': type.googleapis.com/envoy.type.matcher.v3.HttpRequestHeaderMatchInput
+        +                  header_name: x-aether-scope
+        +              value_match:
+        +                prefix: shop/web/80|
+        @@ stream_flush_timeout
+         stat_prefix: shop/web/80
+         stream_flush_timeout: 86400s
+        +tracing:
+        +  client_sampling: {}
+        +  custom_tags:
+        +  - tag: aether.duration_ms
+        +    value: '%DURATION%'
+        +  - tag: aether.firewall.result
+        +    value: '%DYNAMIC_METADATA(aether.firewall:result)%'
+        +  - tag: aether.firewall.rules
+        +    value: '%DYNAMIC_METADATA(aether.firewall:rules)%'
+        +  - tag: aether.firewall.skipped
+        +    value: '%FILTER_STATE(aether.policy.firewall:FIELD:failed_open)%'
+        +  - tag: aether.processor.skipped
+        +    value: '%FILTER_STATE(aether.policy.process:FIELD:failed_open)%'
+        +  - tag: aether.request_id
+        +    value: '%REQ(X-REQUEST-ID)%'
+        +  - tag: aether.route
+        +    value: '%ROUTE_NAME%'
+        +  - tag: aether.table
+        +    value: shop/web/80
+        +  - tag: client.address
+        +    value: '%DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT%'
+        +  - tag: envoy.response_code_detail
+        +    value: '%RESPONSE_CODE_DETAILS%'
+        +  - tag: envoy.response_flags
+        +    value: '%RESPONSE_FLAGS%'
+        +  - tag: envoy.upstream_cluster
+        +    value: '%UPSTREAM_CLUSTER%'
+        +  - tag: envoy.upstream_failure
+        +    value: '%UPSTREAM_TRANSPORT_FAILURE_REASON%'
+        +  - tag: envoy.upstream_host
+        +    value: '%UPSTREAM_HOST%'
+        +  - tag: grpc.path
+        +    value: '%PATH(NQ:ORIG_OR_PATH)%'
+        +  - tag: http.request.body.size
+        +    value: '%BYTES_RECEIVED%'
+        +  - tag: http.request.method
+        +    value: '%REQ(:METHOD)%'
+        +  - tag: http.response.body.size
+        +    value: '%BYTES_SENT%'
+        +  - tag: http.response.status_code
+        +    value: '%RESPONSE_CODE%'
+        +  - tag: http.url
+        +    value: '%REQ(:SCHEME)%://%REQ(:AUTHORITY)%%PATH(NQ:ORIG_OR_PATH)%'
+        +  - tag: network.peer.address
+        +    value: '%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%'
+        +  - tag: network.protocol.name
+        +    value: http
+        +  - tag: network.protocol.version
+        +    value: '%CEL(request.protocol == ''HTTP/2'' ? ''2'' : request.protocol ==
+        +      ''HTTP/3'' ? ''3'' : request.protocol == ''HTTP/1.0'' ? ''1.0'' : ''1.1'')%'
+        +  - tag: rpc.response.status_code
+        +    value: '%GRPC_STATUS(SNAKE_STRING)%'
+        +  - tag: server.address
+        +    value: '%REQ(:AUTHORITY)%'
+        +  - tag: server.port
+        +    value: "80"
+        +  - tag: tls.client.server_name
+        +    value: '%REQUESTED_SERVER_NAME%'
+        +  - tag: tls.protocol.version
+        +    value: '%DOWNSTREAM_TLS_VERSION%'
+        +  - tag: url.path
+        +    value: '%PATH(NQ:ORIG_OR_PATH)%'
+        +  - tag: url.scheme
+        +    value: '%REQ(:SCHEME)%'
+        +  - tag: user_agent.original
+        +    value: '%REQ(USER-AGENT)%'
+        +  no_context_propagation: true
+        +  operation: '%REQ(:METHOD)% %ROUTE_NAME%'
+        +  provider:
+        +    name: envoy.tracers.opentelemetry
+        +    typed_config:
+        +      '@type': type.googleapis.com/envoy.config.trace.v3.OpenTelemetryConfig
+        +      grpc_service:
+        +        envoy_grpc:
+        +          cluster_name: aether-otel
+        +          skip_envoy_headers: true
+        +      max_cache_size: 1024
+        +      resource_detectors:
+        +      - name: envoy.tracers.opentelemetry.resource_detectors.static_config
+        +        typed_config:
+        +          '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.StaticConfigResourceDetectorConfig
+        +          attributes:
+        +            service.namespace: shop
+        +      - name: envoy.tracers.opentelemetry.resource_detectors.environment
+        +        typed_config:
+        +          '@type': type.googleapis.com/envoy.extensions.tracers.opentelemetry.resource_detectors.v3.EnvironmentResourceDetectorConfig
+        +      service_name: web
+        +  random_sampling: {}
   name: shop/web/80
 name: shop/web/80
 per_connection_buffer_limit_bytes: 32768
