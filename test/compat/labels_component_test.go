@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"aether.io/aether/test/framework/chartgolden"
 	"aether.io/aether/test/framework/must"
 )
 
@@ -33,11 +34,15 @@ func labels(t *testing.T, tr tree) names {
 		goldens = []string{"test/e2e/chart/testdata/default.golden.yaml", "test/e2e/chart/testdata/mesh.golden.yaml"}
 	}
 	if tr.since("0.3.0") {
-		goldens = append(goldens, "test/e2e/chart/testdata/ingress.golden.yaml")
+		ingress := "test/e2e/chart/testdata/ingress.golden.diff"
+		if tr.version == "0.3.0" || tr.version == "0.4.0" {
+			ingress = "test/e2e/chart/testdata/ingress.golden.yaml"
+		}
+		goldens = append(goldens, ingress)
 		found.addNginxAnnotations(t, tr)
 	}
 	for _, golden := range goldens {
-		for document := range strings.SplitSeq(string(must.Get(os.ReadFile(filepath.Join(tr.root, golden)))(t)), "\n---\n") {
+		for document := range strings.SplitSeq(must.Get(chartgolden.Read(filepath.Join(tr.root, golden)))(t), "\n---\n") {
 			var object struct {
 				Kind     string
 				Metadata metav1.ObjectMeta

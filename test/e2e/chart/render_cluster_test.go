@@ -20,9 +20,13 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"aether.io/aether/internal/cli/envoycache"
+	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/release"
 	"aether.io/aether/test/cluster/supervise"
+	"aether.io/aether/test/framework/chartgolden"
+	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/patch"
 )
 
 var update = flag.Bool("update", false, "rewrite the goldens")
@@ -61,38 +65,49 @@ func render(t *testing.T, args ...string) string {
 // generated matches the certificates and keys that Helm generates on each render.
 var generated = regexp.MustCompile(`((?:ca\.crt|tls\.crt|tls\.key|caBundle):) [A-Za-z0-9+/]{200,}=*`)
 
-// nonBlankLines splits text into lines and drops blank ones, which vary between Helm versions.
-func nonBlankLines(text string) []string {
-	return slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool { return strings.TrimSpace(line) == "" })
+func nonBlankLines(rendering string) []string { return patch.Texts(chartgolden.Lines(rendering)) }
+
+// baseOf returns the full rendering from which that of a values file is stored as differences.
+func baseOf(t *testing.T, input string) string {
+	t.Helper()
+	var values struct{ Mesh struct{ Enabled bool } }
+	must.NoError(t, yaml.Unmarshal(must.Get(os.ReadFile(input))(t), &values))
+	if values.Mesh.Enabled {
+		return "mesh" + chartgolden.Full
+	}
+	return "default" + chartgolden.Full
 }
 
 func TestGoldens(t *testing.T) {
-	const in, out = ".values.yaml", ".golden.yaml"
+	const in = ".values.yaml"
 	inputs, err := filepath.Glob("testdata/*" + in)
 	if err != nil || len(inputs) == 0 {
 		t.Fatalf("inputs %v, %v", inputs, err)
 	}
 	var wanted []string
-	for _, input := range inputs {
+	full := []string{"testdata/default" + in, "testdata/mesh" + in}
+	for _, input := range slice.AppendNew(full, inputs...) { // an update writes the bases first
+		out := chartgolden.Diff
+		if slices.Contains(full, input) {
+			out = chartgolden.Full
+		}
 		golden := strings.TrimSuffix(input, in) + out
 		wanted = append(wanted, golden)
 		t.Run(filepath.Base(input), func(t *testing.T) {
 			got := generated.ReplaceAllString(render(t, "--values", input), "$1 MADE")
 			if *update {
-				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, chartgolden.Write(golden, baseOf(t, input), got))
 			}
-			want, err := os.ReadFile(golden)
+			want, err := chartgolden.Read(golden)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(nonBlankLines(string(want)), nonBlankLines(got)); diff != "" {
+			if diff := cmp.Diff(nonBlankLines(want), nonBlankLines(got)); diff != "" {
 				t.Errorf("-want +got (go test -tags cluster ./test/e2e/chart -run Goldens -update):\n%s", diff)
 			}
 		})
 	}
-	there, err := filepath.Glob("testdata/*" + out)
+	there, err := filepath.Glob("testdata/*.golden.*")
 	if err != nil {
 		t.Fatal(err)
 	}

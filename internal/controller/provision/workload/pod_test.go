@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
+	"aether.io/aether/test/framework/chartgolden"
 )
 
 func text(t *testing.T) string {
@@ -149,17 +150,17 @@ func TestUnusableTemplatesAreRejected(t *testing.T) {
 }
 
 func TestChartRendersUsableTemplate(t *testing.T) {
-	goldens, err := filepath.Glob("../../../../test/e2e/chart/testdata/*.golden.yaml")
+	goldens, err := filepath.Glob("../../../../test/e2e/chart/testdata/*.golden.*")
 	if err != nil || len(goldens) == 0 {
 		t.Fatalf("goldens %v, %v", goldens, err)
 	}
 	for _, golden := range goldens {
-		data, err := os.ReadFile(golden)
+		rendering, err := chartgolden.Read(golden)
 		if err != nil {
 			t.Fatal(err)
 		}
 		found := false
-		for document := range strings.SplitSeq(string(data), "\n---\n") {
+		for document := range strings.SplitSeq(rendering, "\n---\n") {
 			var m corev1.ConfigMap
 			if err := yaml.Unmarshal([]byte(document), &m); err != nil || m.Name != "aether-proxy-template" || m.Kind != "ConfigMap" {
 				continue
