@@ -39,13 +39,9 @@ const (
 	clientBurst = 1000
 )
 
-const (
-	// statusManager, followed by the release namespace, is the field manager for statuses. It lets
-	// managedFields distinguish the writes of different releases.
-	statusManager = "aether-controller/"
-	// legacyStatusManager is the default field manager, used by versions that did not set one.
-	legacyStatusManager = "aether-controller"
-)
+// statusManager, followed by the release namespace, is the field manager for statuses. It lets
+// managedFields distinguish the writes of different releases.
+const statusManager = "aether-controller/"
 
 // cluster builds the Kubernetes platform. Every replica serves proxies, but only the leader writes
 // statuses, Gateway infrastructure and persisted state.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -32,10 +31,7 @@ const (
 	maxUpdate = 256 << 20
 )
 
-var (
-	errNoUpdate    = fmt.Errorf("no report within %s; check that network policies allow connections between controller pods", firstUpdateTimeout)
-	errUnsupported = errors.New("the replica runs an older version, which does not report its proxies")
-)
+var errNoUpdate = fmt.Errorf("no report within %s; check that network policies allow connections between controller pods", firstUpdateTimeout)
 
 // follow receives one replica's reports until ctx is done. Streams end routinely, for example when a
 // certificate expires, so a replica counts as lost only when a new stream cannot be opened.

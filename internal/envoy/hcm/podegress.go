@@ -20,10 +20,6 @@ import (
 // EgressStatsPrefix is the name prefix of the metrics of EgressPolicies.
 const EgressStatsPrefix = "aether_egress"
 
-// AuditedRoute marks the connections of an audit that 0.3.0 has started. The routes of an egress scope are named
-// Allowed or Denied.
-const AuditedRoute = "audited"
-
 // EgressHostHeader holds the hostname of a request to an outside destination, without port and final dot. It is
 // absent if the request names none. Envoy both matches and dials this value, so the two cannot differ.
 const EgressHostHeader = "x-aether-egress-host"

@@ -45,7 +45,6 @@ const (
 	// Envoy would not grow the buffer for a long URL.
 	firstPeek = 4 << 10
 
-	auditedChain   = "audited"
 	dynamicPortKey = "envoy.upstream.dynamic_port"
 )
 
@@ -105,8 +104,6 @@ func addressChain(d mesh.Outside) string { return fmt.Sprintf("egress/%s/%d", d.
 
 // nameChain names the chain that dials the SNI.
 func nameChain(d mesh.Outside, f family) string { return addressChain(d) + "/" + f.name }
-
-func auditChain(id string) string { return auditedChain + "/" + id }
 
 func (e egressListener) side(decision string) hcm.Pod {
 	side := e.Pod.side(false)

@@ -24,19 +24,6 @@ func (c Chain) Small() Chain {
 	return c
 }
 
-// Charged returns a route's chains as the memory quota counts them: none is [Chain.Small], and a small buffer is free.
-// A higher estimate would reject routes that fit the quota of 0.3.0.
-func Charged(chains []Chain) []Chain {
-	var list []Chain
-	for _, c := range chains {
-		if !c.small || c.Stage != Buffer {
-			c.small = false
-			list = append(list, c)
-		}
-	}
-	return list
-}
-
 func isLone(chains []Chain) bool {
 	return len(chains) > 0 && !slices.ContainsFunc(chains, func(c Chain) bool { return !c.small })
 }

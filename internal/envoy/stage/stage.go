@@ -11,7 +11,11 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
+	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
+	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	compositev3 "github.com/envoyproxy/go-control-plane/envoy/extensions/filters/http/composite/v3"
 	"google.golang.org/protobuf/types/known/anypb"
@@ -168,4 +172,30 @@ func (c Chain) instance(host string) string {
 		return c.Name + "|" + host
 	}
 	return c.Name
+}
+
+// onMatch returns what the stage's composite filter does for a request that selects the chain.
+func (c Chain) onMatch(p *wire.Packer) *matchv3.Matcher_OnMatch {
+	without := func(prefix string) []packedFilter {
+		return slices.DeleteFunc(slices.Clone(c.filters), func(f packedFilter) bool { return strings.HasPrefix(f.name, prefix) })
+	}
+	run := func(filters []packedFilter) *matchv3.Matcher_OnMatch {
+		return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{
+			Action: &xdscorev3.TypedExtensionConfig{Name: c.Name, TypedConfig: execute(p, filters)},
+		}}
+	}
+	own, fallback := without(fallbackPrefix), without(servicePrefix)
+	if len(own) == len(c.filters) && len(fallback) == len(c.filters) {
+		return run(c.filters)
+	}
+	present, list := hasAuthService(p, c.Stage), &matchv3.Matcher_MatcherList{}
+	if len(own) > 0 {
+		list.Matchers = append(list.Matchers, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: present, OnMatch: run(own)})
+	}
+	if len(fallback) > 0 {
+		list.Matchers = append(list.Matchers, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: wire.Not(present), OnMatch: run(fallback)})
+	}
+	return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: &matchv3.Matcher{
+		MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: list},
+	}}}
 }

@@ -2,7 +2,6 @@ package mesh
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -25,12 +24,4 @@ func extensionOf(segment string) string {
 func (p PathPattern) withoutExtension() PathPattern {
 	wider := finalPrefix.ReplaceAllString(string(p), "/*")
 	return PathPattern(finalExtension.ReplaceAllString(wider, "}"))
-}
-
-func withoutExtensions(patterns []PathPattern) []PathPattern {
-	wider := slices.Clone(patterns)
-	for i, p := range patterns {
-		wider[i] = p.withoutExtension()
-	}
-	return wider
 }

@@ -207,16 +207,6 @@ func without(g Grant, denied []Grant) (Stream, bool) {
 	return s, !anyCovers(denied, g)
 }
 
-// Unconditional returns the grants that no Deny rule limits. They are all that an agent of 0.2.0 can enforce.
-func (r *Rules) Unconditional() (grants []Grant) {
-	for _, s := range r.streams() {
-		if len(s.Except) == 0 {
-			grants = append(grants, s.Grant)
-		}
-	}
-	return grants
-}
-
 // Call is an HTTP request or a TCP connection to a pod.
 type Call struct {
 	Identity string // the caller's SPIFFE ID

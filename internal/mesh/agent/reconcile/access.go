@@ -49,14 +49,6 @@ func (r *Reconciler) setPolicies(p *pod, w *meshv1.Workload, next mesh.Policies)
 	p.Strict = p.Strict || p.Access.IsRestricted()
 }
 
-// withDenials returns the grants of a controller of 0.2.0, less what the last known rules denied.
-func withDenials(next, known *mesh.Rules) *mesh.Rules {
-	if next == nil {
-		return &mesh.Rules{}
-	}
-	return &mesh.Rules{Grants: next.Grants, Deny: known.Deny}
-}
-
 // markAccessSent records that the update with a serial includes the current access of all pods.
 func (r *Reconciler) markAccessSent(serial uint64) {
 	for _, p := range r.pods {

@@ -115,3 +115,21 @@ func (a *Access) UnmarshalJSON(data []byte) error {
 	}
 	return err
 }
+
+// Unconditional returns the grants that no Deny rule limits. They are all that an agent of 0.2.0 can enforce.
+func (r *Rules) Unconditional() (grants []Grant) {
+	for _, s := range r.streams() {
+		if len(s.Except) == 0 {
+			grants = append(grants, s.Grant)
+		}
+	}
+	return grants
+}
+
+func withoutExtensions(patterns []PathPattern) []PathPattern {
+	wider := slices.Clone(patterns)
+	for i, p := range patterns {
+		wider[i] = p.withoutExtension()
+	}
+	return wider
+}

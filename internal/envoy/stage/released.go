@@ -3,9 +3,7 @@ package stage
 import (
 	"errors"
 	"slices"
-	"strings"
 
-	xdscorev3 "github.com/cncf/xds/go/xds/core/v3"
 	matchv3 "github.com/cncf/xds/go/xds/type/matcher/v3"
 	corev3 "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	inputv3 "github.com/envoyproxy/go-control-plane/envoy/extensions/matching/common_inputs/network/v3"
@@ -45,32 +43,6 @@ func (c *Chain) addVariant(prefix string, filters []wire.Message) error {
 	return err
 }
 
-// onMatch returns what the stage's composite filter does for a request that selects the chain.
-func (c Chain) onMatch(p *wire.Packer) *matchv3.Matcher_OnMatch {
-	without := func(prefix string) []packedFilter {
-		return slices.DeleteFunc(slices.Clone(c.filters), func(f packedFilter) bool { return strings.HasPrefix(f.name, prefix) })
-	}
-	run := func(filters []packedFilter) *matchv3.Matcher_OnMatch {
-		return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Action{
-			Action: &xdscorev3.TypedExtensionConfig{Name: c.Name, TypedConfig: execute(p, filters)},
-		}}
-	}
-	own, fallback := without(fallbackPrefix), without(servicePrefix)
-	if len(own) == len(c.filters) && len(fallback) == len(c.filters) {
-		return run(c.filters)
-	}
-	present, list := hasAuthService(p, c.Stage), &matchv3.Matcher_MatcherList{}
-	if len(own) > 0 {
-		list.Matchers = append(list.Matchers, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: present, OnMatch: run(own)})
-	}
-	if len(fallback) > 0 {
-		list.Matchers = append(list.Matchers, &matchv3.Matcher_MatcherList_FieldMatcher{Predicate: wire.Not(present), OnMatch: run(fallback)})
-	}
-	return &matchv3.Matcher_OnMatch{OnMatch: &matchv3.Matcher_OnMatch_Matcher{Matcher: &matchv3.Matcher{
-		MatcherType: &matchv3.Matcher_MatcherList_{MatcherList: list},
-	}}}
-}
-
 // hasAuthService reads a key of Envoy's runtime. The matcher needs an input, but with 0% or 100% its value is irrelevant.
 func hasAuthService(p *wire.Packer, s Stage) *matchv3.Matcher_MatcherList_Predicate {
 	fraction := &runtimev3.RuntimeFraction{RuntimeFraction: &corev3.RuntimeFractionalPercent{DefaultValue: &typev3.FractionalPercent{}, RuntimeKey: wire.AuthRuntimeKey}}
@@ -80,4 +52,17 @@ func hasAuthService(p *wire.Packer, s Stage) *matchv3.Matcher_MatcherList_Predic
 			Matcher: &matchv3.Matcher_MatcherList_Predicate_SinglePredicate_CustomMatch{CustomMatch: p.MatcherExtension("auth-service", fraction)},
 		},
 	}}
+}
+
+// Charged returns a route's chains as the memory quota counts them: none is [Chain.Small], and a small buffer is free.
+// A higher estimate would reject routes that fit the quota of 0.3.0.
+func Charged(chains []Chain) []Chain {
+	var list []Chain
+	for _, c := range chains {
+		if !c.small || c.Stage != Buffer {
+			c.small = false
+			list = append(list, c)
+		}
+	}
+	return list
 }
