@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -85,14 +84,21 @@ func (c *Conversion) dropInvalid() error {
 	return c.shortenOutputs()
 }
 
-// injectedLabel matches the labels that a pod has only while it has a sidecar.
-var injectedLabel = regexp.MustCompile(`(^|[,!])(linkerd\.io/(control-plane-ns|workload-ns|proxy-\w+)|service\.istio\.io/canonical-\w+|security\.istio\.io/tlsMode)`)
+// SelectedLabels returns the sorted keys of the labels that the selector of a policy for pods reads.
+func SelectedLabels(policy object.Object) (keys []string) {
+	requirements, _ := podpolicy.Compile(policy, "", "").Selector.Requirements()
+	for _, r := range requirements {
+		keys = append(keys, r.Key())
+	}
+	return keys
+}
 
 // problem returns why an API server would reject an object, or why it would stop selecting its pods.
 func (c *Conversion) problem(o object.Object) (string, error) {
 	if d, _ := routing.Describe(kindOf(o)); d.SelectsPods() {
-		if m := injectedLabel.FindStringSubmatch(podpolicy.Compile(o, "", "").Selector.String()); m != nil {
-			return "pods lose the label " + m[2] + " together with their sidecar; select them by other labels", nil
+		keys := SelectedLabels(o)
+		if i := slices.IndexFunc(keys, foreign.IsInjectedLabel); i >= 0 {
+			return "pods lose the label " + keys[i] + " together with their sidecar; select them by other labels", nil
 		}
 	}
 	return c.Config.problem([]object.Object{o})

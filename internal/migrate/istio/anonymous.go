@@ -5,13 +5,13 @@ import (
 	"maps"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
+	"aether.io/aether/internal/routing/foreign"
 )
 
 // This file handles the callers that have no identity in Istio, and get one in Aether.
@@ -74,21 +74,16 @@ func (c *converter) denyDisabledPorts(b *binding) {
 	}
 }
 
-func optsOut(pod *corev1.Pod) bool {
-	return cmp.Or(pod.Labels[injectLabel], pod.Annotations[injectLabel]) == "false" || pod.Labels[dataplaneLabel] == "none"
-}
-
 // noteCallersOutsideIstio reports the workloads and namespaces without proxies.
 func (c *converter) noteCallersOutsideIstio() {
 	for _, w := range c.Workloads {
 		namespace := object.Key{Kind: object.Namespace, Name: w.Owner.Namespace}
-		set := labels.Merge(c.namespace(namespace.Name).Labels, w.Pod.Labels)
-		enrolled := set["istio-injection"] == "enabled" || set.Has("istio.io/rev") || set[injectLabel] == "true" || set[dataplaneLabel] == "ambient"
 		switch {
 		case !slices.Contains(c.namespaces, namespace.Name), !slices.Contains(c.pods[namespace.Name], w.Pod):
-		case optsOut(w.Pod) && set[dataplaneLabel] != "ambient":
+		case foreign.IstioModeOf(c.namespace(namespace.Name).Labels, w.Pod).IsEnrolled():
+		case foreign.OptsOutOfIstio(w.Pod):
 			widens(c.Native(w.Owner), "", "the pods opt out of Istio but get an identity in Aether, %s; to keep them out, label them %s=false", gainsIdentity, mesh.ManagedLabel)
-		case !enrolled && c.Objects[namespace] != nil:
+		case c.Objects[namespace] != nil:
 			widens(c.Native(namespace), "metadata.labels", "pods without a proxy of Istio get an identity if the namespace joins Aether's mesh, %s", gainsIdentity)
 		}
 	}

@@ -104,8 +104,7 @@ func (c *converter) readGateways() {
 		g.placeListeners()
 	}
 	for _, o := range migrate.All[*gatewayv1.Gateway](c.Conversion) {
-		class, _ := c.Objects[object.Key{Kind: object.GatewayClass, Name: string(o.Spec.GatewayClassName)}].(*gatewayv1.GatewayClass)
-		if class == nil && o.Spec.GatewayClassName == "istio" || class != nil && class.Spec.ControllerName == "istio.io/gateway-controller" {
+		if foreign.IsIstioGateway(c.Objects, o) {
 			c.copyGateway(o)
 		}
 	}
@@ -197,17 +196,13 @@ func (c *converter) copyService(g *gateway) {
 
 // copyGateway creates a second Gateway for one that already uses the Gateway API, and attaches its HTTPRoutes.
 func (c *converter) copyGateway(o *gatewayv1.Gateway) {
-	const nameLabel = "gateway.networking.k8s.io/gateway-name"
 	name := key.Name{Namespace: o.Namespace, Name: o.Name + "-" + string(o.Spec.GatewayClassName)}
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels.Merge(o.Labels, labels.Set{nameLabel: o.Name, "istio.io/gateway-name": o.Name}), Annotations: o.Annotations},
+		ObjectMeta: metav1.ObjectMeta{Labels: foreign.IstioGatewayLabels(o), Annotations: o.Annotations},
 		Spec:       corev1.PodSpec{ServiceAccountName: name.Name},
 	}
-	for label, value := range ptr.Deref(o.Spec.Infrastructure, gatewayv1.GatewayInfrastructure{}).Labels {
-		pod.Labels[string(label)] = string(value)
-	}
 	for _, w := range c.Workloads {
-		if w.Owner.Namespace == o.Namespace && w.Pod.Labels[nameLabel] == o.Name {
+		if k, _ := foreign.GatewayOfPod(w.Pod); key.NameOf(k) == nameOf(o) {
 			pod = w.Pod
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
+	"aether.io/aether/internal/routing/foreign"
 )
 
 type policyAction string
@@ -187,7 +188,8 @@ func (c *converter) attachToPods(p *policy, selector labels.Set) {
 const copiedFromRoot = "applies to the whole mesh, but its replacement covers only the namespaces of the input; repeat it for each new namespace"
 
 func (c *converter) bind(b *binding) {
-	if b.tokens != nil && b.atPod() && (b.ambient || !slices.Contains(c.dataplaneModes(b.scope), "")) {
+	lacksSidecar := b.ambient || !slices.ContainsFunc(c.dataplaneModes(b.scope), foreign.IstioMode.MayHaveSidecar)
+	if b.tokens != nil && b.atPod() && lacksSidecar {
 		b.Info("", "has no effect on pods without a sidecar, because it has no targetRefs")
 		return
 	}

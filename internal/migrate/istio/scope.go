@@ -17,11 +17,6 @@ import (
 	"aether.io/aether/internal/routing/key"
 )
 
-const (
-	dataplaneLabel = "istio.io/dataplane-mode"
-	injectLabel    = "sidecar.istio.io/inject"
-)
-
 // scope is the set of pods that have some labels in one namespace.
 type scope struct {
 	namespace string
@@ -36,7 +31,7 @@ func selects(selector, set labels.Set) bool {
 func (c *converter) readPods() {
 	for _, w := range c.Workloads {
 		isGateway := slices.ContainsFunc(c.gateways, func(g *gateway) bool { return g.workload == workloadName(w) })
-		if !isGateway && w.Pod.Labels["gateway.istio.io/managed"] == "" {
+		if !isGateway && !foreign.IsIstioGatewayPod(c.Objects, w.Pod) {
 			c.pods[w.Owner.Namespace] = append(c.pods[w.Owner.Namespace], w.Pod)
 		}
 	}
@@ -123,23 +118,19 @@ func (c *converter) namespace(name string) *corev1.Namespace {
 
 // isLabeled reports whether a namespace has a label of either mesh.
 func (c *converter) isLabeled(namespace string) bool {
-	return slices.ContainsFunc([]string{"istio-injection", "istio.io/rev", dataplaneLabel, mesh.ManagedLabel}, labels.Set(c.namespace(namespace).Labels).Has)
+	own := labels.Set(c.namespace(namespace).Labels)
+	return foreign.HasIstioLabel(own) || own.Has(mesh.ManagedLabel)
 }
 
-// dataplaneModes returns the mode of each pod of a scope, or that of a new pod if the input has none. It is "" for a
-// pod that may have a sidecar, which takes precedence.
-func (c *converter) dataplaneModes(s scope) (modes []string) {
-	own := c.namespace(s.namespace).Labels
+// dataplaneModes returns the mode of each pod of a scope, or that of a new pod if the input has none.
+func (c *converter) dataplaneModes(s scope) (modes []foreign.IstioMode) {
 	for _, p := range orZero(s.pods) {
-		pod := cmp.Or(p, &corev1.Pod{}).Labels
-		mode := cmp.Or(pod[dataplaneLabel], own[dataplaneLabel])
-		if foreign.RequestsSidecar(own, pod) {
-			mode = ""
-		}
-		modes = append(modes, mode)
+		modes = append(modes, foreign.IstioModeOf(c.namespace(s.namespace).Labels, cmp.Or(p, &corev1.Pod{})))
 	}
 	return modes
 }
 
 // isAmbient reports whether ztunnel enforces the policies of some pods of a scope.
-func (c *converter) isAmbient(s scope) bool { return slices.Contains(c.dataplaneModes(s), "ambient") }
+func (c *converter) isAmbient(s scope) bool {
+	return slices.Contains(c.dataplaneModes(s), foreign.IstioAmbient)
+}

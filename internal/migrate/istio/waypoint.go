@@ -1,39 +1,27 @@
 package istio
 
 import (
-	"cmp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
+	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
-)
-
-const (
-	waypointClass = "istio-waypoint"
-	waypointLabel = "istio.io/use-waypoint"
 )
 
 // waypointOf returns the identity of the waypoint of a Service or ServiceEntry, which is also the name of its Gateway.
 func (c *converter) waypointOf(o metav1.Object) (identity, bool) {
-	own := o.GetLabels()
-	if own[waypointLabel] == "" {
-		own = c.namespace(o.GetNamespace()).Labels
-	}
-	id := identity{Namespace: cmp.Or(own[waypointLabel+"-namespace"], o.GetNamespace()), Name: own[waypointLabel]}
-	return id, id.Name != "" && id.Name != "none"
+	return foreign.WaypointOf(c.namespace(o.GetNamespace()).Labels, o)
 }
 
 func (c *converter) isWaypoint(id identity) bool {
-	o, _ := c.Objects[id.Object(object.Gateway)].(*gatewayv1.Gateway)
-	return o != nil && o.Spec.GatewayClassName == waypointClass
+	return foreign.IsWaypoint(c.Objects[id.Object(object.Gateway)])
 }
 
 // attachByRef finds the gateways and Services behind a reference. Without any, the pods to protect are unknown.
@@ -47,17 +35,15 @@ func (c *converter) attachByRef(p *policy, ref targetRef) {
 	}
 	targets := func(kind object.Kind, o metav1.Object) bool {
 		waypoint, has := c.waypointOf(o)
-		viaWaypoint := ref.Kind == object.Gateway && waypoint == name || ref.Kind == object.GatewayClass && ref.Name == waypointClass
+		viaWaypoint := ref.Kind == object.Gateway && waypoint == name || ref.Kind == object.GatewayClass && ref.Name == foreign.WaypointClass
 		return ref.Kind == kind && nameOf(o) == name || has && viaWaypoint
 	}
 	c.egressGuards = append(c.egressGuards, egressGuard{p.Key, func(e serviceEntry) bool {
 		return targets(e.Key.Kind, &metav1.ObjectMeta{Namespace: e.Key.Namespace, Name: e.Key.Name, Labels: e.Meta.Labels})
 	}})
 	services := slice.Where(migrate.All[*corev1.Service](c.Conversion), func(s *corev1.Service) bool { return targets(object.Service, s) })
-	known := len(gateways)+len(services) > 0
-	if o := c.Objects[name.Object(ref.Kind)]; o != nil && cmp.Or(o.GetLabels()["istio.io/waypoint-for"], "service") != "service" {
-		known = false
-	}
+	onlyServices := foreign.TrafficOf(c.Objects[name.Object(ref.Kind)]) == foreign.ServiceTraffic
+	known := onlyServices && len(gateways)+len(services) > 0
 	for _, s := range services {
 		c.attachToService(p, s)
 	}

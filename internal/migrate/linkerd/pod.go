@@ -99,9 +99,9 @@ func noteAnnotations(s *migrate.Subject, annotations, inherited map[string]strin
 		domain, setting, _ := strings.Cut(name, "/")
 		switch {
 		case inherited[name] == annotations[name], name == foreign.LinkerdPolicyAnnotation, name == foreign.LinkerdIdentityAnnotation:
-		case name == "linkerd.io/inject" && annotations[name] == "disabled":
+		case name == foreign.LinkerdInjectAnnotation && annotations[name] == "disabled":
 			s.Info(name, "to keep pods out of Aether's mesh too, label them %s=false", mesh.ManagedLabel)
-		case name == "linkerd.io/inject":
+		case name == foreign.LinkerdInjectAnnotation:
 			s.Info(name, "remove it when the namespace joins Aether's mesh")
 		case !strings.HasSuffix(domain, ".linkerd.io"):
 		case setting == "opaque-ports":

@@ -2,13 +2,12 @@ package protection
 
 import (
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -17,8 +16,6 @@ import (
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
 )
-
-const gatewayNameLabel = "gateway.networking.k8s.io/gateway-name"
 
 // virtualService holds the hosts that one of Istio's own Gateways serves.
 type virtualService struct {
@@ -84,14 +81,11 @@ func (f *finder) istioListeners(hosts []string) (list []listener) {
 
 // generatedPod returns the pod that Istio deploys for a Gateway of the Gateway API.
 func (f *finder) generatedPod(k object.Key) Pod {
-	set := labels.Set{gatewayNameLabel: k.Name, "istio.io/gateway-name": k.Name}
-	if gw, exists := f.Objects[k].(*gatewayv1.Gateway); exists {
-		maps.Copy(set, gw.Labels)
-		for name, value := range ptr.Deref(gw.Spec.Infrastructure, gatewayv1.GatewayInfrastructure{}).Labels {
-			set[string(name)] = string(value)
-		}
+	gw, exists := f.Objects[k].(*gatewayv1.Gateway)
+	if !exists {
+		gw = &gatewayv1.Gateway{ObjectMeta: metav1.ObjectMeta{Name: k.Name}}
 	}
-	return assumedPod(k.Namespace, set)
+	return assumedPod(k.Namespace, foreign.IstioGatewayLabels(gw))
 }
 
 // istioRouteChecks returns the checks of the proxies behind a listener.

@@ -1,23 +1,17 @@
 package protection
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/foreign"
-)
-
-const (
-	waypointClass = "istio-waypoint"
-	waypointLabel = "istio.io/use-waypoint"
 )
 
 // istioSelectors returns the selectors of the policies and Services of a namespace.
@@ -33,14 +27,16 @@ func (f *finder) istioSelectors(namespace string) (list []labels.Selector) {
 	return list
 }
 
-// isIstioGateway reports whether a pod is a proxy, which does not move to Aether.
-func (f *finder) isIstioGateway(p Pod) bool {
-	return p.Labels[gatewayNameLabel]+p.Labels["istio.io/gateway-name"]+p.Labels["gateway.istio.io/managed"] != "" ||
-		slices.ContainsFunc(f.gatewaySelectors, func(selector labels.Set) bool { return hasLabels(p.Labels, selector) })
+// isGateway reports whether a pod is a proxy whose checks move to a Gateway, and not to Aether's mesh.
+func (f *finder) isGateway(p Pod) bool {
+	gateway, named := foreign.GatewayOfPod(p.Pod)
+	mayBeServed := named && (f.Served[gateway] || f.Objects[gateway] == nil)
+	selected := slices.ContainsFunc(f.gatewaySelectors, func(selector labels.Set) bool { return hasLabels(p.Labels, selector) })
+	return mayBeServed || selected || foreign.IsIstioGatewayPod(f.Objects, p.Pod)
 }
 
 func (f *finder) checkIstioPod(pod meshedPod) {
-	if f.isIstioGateway(pod.Pod) {
+	if f.isGateway(pod.Pod) {
 		return
 	}
 	own := slice.Where(f.istioPolicies, func(p istioPolicy) bool { return p.atPods && f.selectsPod(p, pod.Pod) })
@@ -73,19 +69,20 @@ func (f *finder) namespaceLabels(name string) labels.Set {
 // targetsPod reports whether a policy targets a Service or a waypoint of a pod. A Service that partial input lacks
 // may select any pod of its namespace.
 func (f *finder) targetsPod(p istioPolicy, pod Pod) bool {
-	usesWaypoint := func(own labels.Set, use string) bool {
-		set := labels.Merge(f.namespaceLabels(pod.Namespace), own)
-		k := object.Key{Kind: object.Gateway, Namespace: cmp.Or(set[waypointLabel+"-namespace"], pod.Namespace), Name: cmp.Or(set[waypointLabel], "none")}
-		gw, _ := f.Objects[k].(*gatewayv1.Gateway)
-		handles := cmp.Or(cmp.Or(gw, &gatewayv1.Gateway{}).Labels["istio.io/waypoint-for"], "service")
-		return k.Name != "none" && (handles == use || handles == "all") && (p.targets(k) || p.targets(object.Key{Kind: object.GatewayClass, Name: waypointClass}))
+	usesWaypoint := func(o metav1.Object, use foreign.WaypointTraffic) bool {
+		name, has := foreign.WaypointOf(f.namespaceLabels(pod.Namespace), o)
+		waypoint := name.Object(object.Gateway)
+		traffic := foreign.TrafficOf(f.Objects[waypoint])
+		handles := traffic == use || traffic == foreign.AllTraffic
+		targeted := p.targets(waypoint) || p.targets(object.Key{Kind: object.GatewayClass, Name: foreign.WaypointClass})
+		return has && handles && targeted
 	}
 	unknown := func(ref object.Key) bool {
 		known := slices.ContainsFunc(f.services[p.Namespace], func(s *corev1.Service) bool { return s.Name == ref.Name })
 		return ref.Kind == object.Service && !known && !f.Complete && p.Namespace == pod.Namespace
 	}
-	return usesWaypoint(pod.Labels, "workload") || slices.ContainsFunc(p.TargetRefs, unknown) || slices.ContainsFunc(f.servicesOf(pod), func(s *corev1.Service) bool {
-		return p.targets(object.Key{Kind: object.Service, Namespace: s.Namespace, Name: s.Name}) || usesWaypoint(s.Labels, "service")
+	return usesWaypoint(pod.Pod, foreign.WorkloadTraffic) || slices.ContainsFunc(p.TargetRefs, unknown) || slices.ContainsFunc(f.servicesOf(pod), func(s *corev1.Service) bool {
+		return p.targets(object.Key{Kind: object.Service, Namespace: s.Namespace, Name: s.Name}) || usesWaypoint(s, foreign.ServiceTraffic)
 	})
 }
 
@@ -94,8 +91,7 @@ var opaqueProtocol = regexp.MustCompile(`(?i)^(tcp|tls|https|udp|mongo|mysql|red
 
 // verifiesTokens reports whether a RequestAuthentication has an effect on a pod that it selects.
 func (f *finder) verifiesTokens(p istioPolicy, pod Pod) bool {
-	namespace := f.namespaceLabels(pod.Namespace)
-	hasSidecar := labels.Merge(namespace, pod.Labels)["istio.io/dataplane-mode"] == "" || foreign.RequestsSidecar(namespace, pod.Labels)
+	hasSidecar := foreign.IstioModeOf(f.namespaceLabels(pod.Namespace), pod.Pod).MayHaveSidecar()
 	services := f.servicesOf(pod)
 	mayServeHTTP := slices.ContainsFunc(services, func(s *corev1.Service) bool {
 		return slices.ContainsFunc(s.Spec.Ports, func(port corev1.ServicePort) bool {
