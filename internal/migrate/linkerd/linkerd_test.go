@@ -190,3 +190,13 @@ func TestServerWithoutPods(t *testing.T) {
 		})
 	}
 }
+
+func TestSelectorOmitsTheLabelsThatChange(t *testing.T) {
+	p := pod{labels: map[string]string{"app": "cart"}}
+	for _, name := range []string{"pod-template-hash", "batch.kubernetes.io/job-name", "topology.kubernetes.io/zone", "linkerd.io/workload-ns", "helm.sh/chart", "config-hash"} {
+		p.labels[name] = "x"
+	}
+	if got := p.selector().MatchLabels; len(got) != 1 || got["app"] != "cart" {
+		t.Errorf("got %v, want only app", got)
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/podlabel"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/podpolicy"
@@ -144,13 +145,13 @@ func (p *pod) lists(annotation string, port int32, ifMalformed bool) bool {
 	return false
 }
 
-// generatedLabel matches the labels that change with a rollout, a replica or the removal of Linkerd.
-var generatedLabel = regexp.MustCompile(`linkerd\.io/|^(statefulset|apps|batch)\.kubernetes\.io/|^pod-template-|hash$|^controller-uid$|^job-name$|(^|/)(version|chart)$`)
+// releaseLabel matches the labels that a pod template can have, and that change with a release or the removal of Linkerd.
+var releaseLabel = regexp.MustCompile(`linkerd\.io/|hash$|(^|/)(version|chart)$`)
 
 func (p *pod) selector() configv1.PodSelector {
 	selector := configv1.PodSelector{MatchLabels: map[string]configv1.LabelValue{}}
 	for name, value := range p.labels {
-		if !generatedLabel.MatchString(name) {
+		if !podlabel.IsGenerated(name) && !releaseLabel.MatchString(name) {
 			selector.MatchLabels[name] = configv1.LabelValue(value)
 		}
 	}

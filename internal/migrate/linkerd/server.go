@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"reflect"
-	"regexp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -12,9 +11,9 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/model/podlabel"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
-	"aether.io/aether/internal/routing/podpolicy"
 )
 
 type serverSpec struct {
@@ -56,17 +55,19 @@ func (c *converter) readServers() {
 	}
 }
 
-// runtimeLabel matches the labels that Linkerd or Kubernetes adds to a pod, and that its template therefore lacks.
-var runtimeLabel = regexp.MustCompile(`linkerd\.io/(control-plane-ns|workload-ns|proxy-)|(statefulset|apps|batch|topology)\.kubernetes\.io/|pod-template-|controller-(uid|revision-hash)|job-name`)
+// isRuntimeLabel reports whether a mesh or Kubernetes adds a label to a pod, so that its template lacks it.
+func isRuntimeLabel(name string) bool {
+	return foreign.IsInjectedLabel(name) || podlabel.IsGenerated(name)
+}
 
 // isUnused reports whether the input shows that a Server with a named port selects no pod.
 func (c *converter) isUnused(s *server) bool {
 	if s.Port.StrVal == "" || len(s.pods) > 0 {
 		return false
 	}
-	selector := podpolicy.Compile(migrate.DenyCalls(s.Key.Namespace, *s.PodSelector), "", "").Selector
+	selected := migrate.SelectedLabels(migrate.DenyCalls(s.Key.Namespace, *s.PodSelector))
 	hasWorkloads := slices.ContainsFunc(c.pods, func(p *pod) bool { return p.Key.Namespace == s.Key.Namespace })
-	return hasWorkloads && selector != nil && !runtimeLabel.MatchString(selector.String())
+	return hasWorkloads && !slices.ContainsFunc(selected, isRuntimeLabel)
 }
 
 // resolvePort sets the port's number, and the denial for the case that the Server cannot be converted.
