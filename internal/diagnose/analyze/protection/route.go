@@ -182,11 +182,14 @@ func redirectsToHTTPS(f gatewayv1.HTTPRouteFilter) bool {
 func (f *finder) needsCertificate(c Check, optional bool) routeCheck {
 	return routeCheck{c, func(s site) string {
 		port := key.Port{Gateway: key.NameOf(s.gateway), Port: uint32(s.Port)}
-		unverified := func(host string) bool {
+		lacksCheck := func(host string) bool {
 			clients := f.View.Clients(port, host)
-			return clients.Trust == "" || clients.Optional || clients.AllowMissing && !optional || !s.mayTerminateTLS() && clients.Host == ""
+			unverified := clients.Trust == "" || clients.Optional
+			mayOmit := clients.AllowMissing && !optional
+			withoutTLS := !s.mayTerminateTLS() && clients.Host == ""
+			return unverified || mayOmit || withoutTLS
 		}
-		if slices.ContainsFunc(s.hosts, unverified) && !slices.ContainsFunc(f.enforced(s), deniesAllClients) {
+		if slices.ContainsFunc(s.hosts, lacksCheck) && !slices.ContainsFunc(f.enforced(s), deniesAllClients) {
 			return s.gateway.String() + " does not require a verified client certificate"
 		}
 		return ""
