@@ -12,6 +12,7 @@ import (
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/migrate/httpmatch"
 )
 
 // wholePath is the pattern of a rewrite or redirect that applies to every path.
@@ -138,7 +139,7 @@ func (v *virtualHost) foldRedirect(r, next *rule, pattern string) bool {
 // foldRewrite adds the rewrite of r to the next rule, if the rules differ in nothing else.
 func (v *virtualHost) foldRewrite(r, next *rule, pattern string) bool {
 	own := deref(r.Traffic)
-	redirected := func(to trafficv1.Redirect) bool { return v.overlap(to.Pattern, pattern) } // redirects apply first
+	redirected := func(to trafficv1.Redirect) bool { return v.Overlap(to.Pattern, pattern) } // redirects apply first
 	if !sameExceptPath(r, next) || len(own.Redirects) > 0 || len(own.Rewrites) > 1 || slices.ContainsFunc(deref(next.Traffic).Redirects, redirected) {
 		return false
 	}
@@ -177,7 +178,7 @@ func spell(pattern string, plain bool) (string, error) {
 
 // isOwnPath reports whether all matches have a pattern as their path, in its plain spelling.
 func (r *rule) isOwnPath(pattern string) bool {
-	return !slices.ContainsFunc(r.matches, func(m match) bool { return m.path.Kind != route.PathRegex || m.path.Value != pattern })
+	return !slices.ContainsFunc(r.matches, func(m httpmatch.Ranked) bool { return m.Path.Kind != route.PathRegex || m.Path.Value != pattern })
 }
 
 // convertCaptures makes the rewrites and redirects of a rule valid in a TrafficPolicy.

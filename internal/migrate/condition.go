@@ -8,6 +8,7 @@ import (
 
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/ingress/nginx"
@@ -30,7 +31,7 @@ func (v *virtualHost) readPseudoHeaders(r *rule) {
 		case h.Name != route.Authority:
 		case hostname.IsWildcard(r.site.Name):
 			v.giveUp(r, "an HTTPRoute cannot compare a wildcard host with %s", h.Value)
-		case v.matches(h.Value, r.site.Name) == h.Invert:
+		case v.Matches(h.Value, r.site.Name) == h.Invert:
 			v.remove(r)
 		}
 	}
@@ -44,17 +45,17 @@ func (v *virtualHost) readTarget(r *rule, h route.HeaderMatch) {
 		v.giveUp(r, "an HTTPRoute cannot compare the query with %s", h.Value)
 		return
 	}
-	own := expression(r.Path)
-	lost, gained := v.path([]string{own, h.Value}, []string{onPath.Value, odd}), v.path([]string{own, onPath.Value}, []string{h.Value, odd})
+	own := httpmatch.Expression(r.Path)
+	lost, gained := v.Path([]string{own, h.Value}, []string{onPath.Value, odd}), v.Path([]string{own, onPath.Value}, []string{h.Value, odd})
 	if h.Invert {
 		lost, gained = gained, lost
 	}
-	if lost.exists && restricts(&r.Rule) || (gained.exists || lost.exists) && r.forwards() && r.guarded {
+	if lost.Exists && restricts(&r.Rule) || (gained.Exists || lost.Exists) && r.forwards() && r.guarded {
 		v.giveUp(r, "an HTTPRoute cannot compare the query with %s", h.Value)
 		return
 	}
 	r.Patterns = append(r.Patterns, expansion.Pattern{Regex: h.Value, Invert: h.Invert})
-	if lost.exists || gained.exists {
+	if lost.Exists || gained.Exists {
 		r.site.ingress.note(Warning, r.field(), "only the path is compared with %s, and not the query", h.Value)
 	}
 }
@@ -83,13 +84,13 @@ func (v *virtualHost) serving(r *rule, except string) (list []*rule, complete bo
 	var served []string
 	for _, o := range v.after(r) {
 		all, none := o.conditions()
-		if !v.path(append(slices.Clip(all), except), append(none, served...)).exists {
+		if !v.Path(append(slices.Clip(all), except), append(none, served...)).Exists {
 			continue
 		}
 		if len(none) > 0 {
 			return nil, false
 		}
-		if !v.within(all[0], except) {
+		if !v.Within(all[0], except) {
 			if o.stays() {
 				return nil, false
 			}
@@ -100,7 +101,7 @@ func (v *virtualHost) serving(r *rule, except string) (list []*rule, complete bo
 			served = append(served, all[0])
 		}
 	}
-	return list, !v.path([]string{expression(r.Path), except}, served).exists
+	return list, !v.Path([]string{httpmatch.Expression(r.Path), except}, served).Exists
 }
 
 // resolveMissingHeaders removes the conditions that hold for a missing header. The later rules of the same path
@@ -111,7 +112,7 @@ func (v *virtualHost) resolveMissingHeaders(r *rule) {
 			continue
 		}
 		r.Headers = slices.DeleteFunc(r.Headers, func(o route.HeaderMatch) bool { return o == h })
-		if !h.Invert && !v.text([]string{".*"}, []string{values(h)}).exists {
+		if !h.Invert && !v.Text([]string{".*"}, []string{httpmatch.Values(h)}).Exists {
 			continue
 		}
 		opposite, known := v.opposite(h)
@@ -135,13 +136,13 @@ func (v *virtualHost) resolveMissingHeaders(r *rule) {
 
 // opposite returns the condition for the requests that fail h, if it needs the header to be present.
 func (v *virtualHost) opposite(h route.HeaderMatch) (route.HeaderMatch, bool) {
-	own, out := values(h), route.HeaderMatch{Name: h.Name, Regex: true}
+	own, out := httpmatch.Values(h), route.HeaderMatch{Name: h.Name, Regex: true}
 	if h.Invert {
 		out.Value = own
-		return out, h.OrEmpty && !v.matches(own, "")
+		return out, h.OrEmpty && !v.Matches(own, "")
 	}
 	for _, out.Value = range []string{".+", "[^0].*|0.+"} {
-		if !v.text([]string{own, out.Value}, nil).exists && !v.text([]string{".*"}, []string{own, out.Value}).exists {
+		if !v.Text([]string{own, out.Value}, nil).Exists && !v.Text([]string{".*"}, []string{own, out.Value}).Exists {
 			return out, true
 		}
 	}
@@ -159,32 +160,32 @@ var (
 func (v *virtualHost) buildMatches(r *rule) {
 	path, exact := v.singlePath(r)
 	if !exact {
-		v.giveUp(r, "an HTTPRoute cannot compare a path with both %s and %s", expression(r.Path), r.Patterns[0].Regex)
+		v.giveUp(r, "an HTTPRoute cannot compare a path with both %s and %s", httpmatch.Expression(r.Path), r.Patterns[0].Regex)
 		r.Path, r.Patterns = path, nil
 	}
 	isMethod := func(h route.HeaderMatch) bool { return h.Name == route.Method }
-	headers, exact := v.distinct(slices.DeleteFunc(slices.Clone(r.Headers), isMethod))
+	headers, exact := v.Distinct(slices.DeleteFunc(slices.Clone(r.Headers), isMethod))
 	if !exact {
 		v.giveUp(r, "an HTTPRoute cannot have two conditions on one header")
 		r.Headers = nil
 	}
-	m := newMatch(path, r.guarded)
-	if m.headers = headers; !slices.ContainsFunc(r.Headers, isMethod) {
-		r.matches = []match{m}
+	m := httpmatch.NewRanked(path, r.guarded)
+	if m.Headers = headers; !slices.ContainsFunc(r.Headers, isMethod) {
+		r.matches = []httpmatch.Ranked{m}
 		return
 	}
 	fails := func(method string) bool {
-		return slices.ContainsFunc(r.Headers, func(h route.HeaderMatch) bool { return isMethod(h) && !v.matches(values(h), method) })
+		return slices.ContainsFunc(r.Headers, func(h route.HeaderMatch) bool { return isMethod(h) && !v.Matches(httpmatch.Values(h), method) })
 	}
 	if others := slices.DeleteFunc(slices.Clone(otherMethods), fails); len(others) > 0 {
 		if restricts(&r.Rule) {
 			v.giveUp(r, "an HTTPRoute cannot match the method %s", others[0])
-			r.Headers, r.matches = headers, []match{m}
+			r.Headers, r.matches = headers, []httpmatch.Ranked{m}
 			return
 		}
 		r.site.ingress.note(Warning, r.field(), "an HTTPRoute cannot match the method %s, so those requests go to the next rule", strings.Join(others, ", "))
 	}
-	for _, m.method = range slices.DeleteFunc(slices.Clone(methods), fails) {
+	for _, m.Method = range slices.DeleteFunc(slices.Clone(methods), fails) {
 		r.matches = append(r.matches, m)
 	}
 	if len(r.matches) == 0 {
@@ -196,19 +197,19 @@ func (v *virtualHost) buildMatches(r *rule) {
 func (v *virtualHost) singlePath(r *rule) (path route.PathMatch, exact bool) {
 	path = r.Path
 	for _, p := range r.Patterns {
-		own := expression(path)
-		if v.within(own, p.Regex) {
+		own := httpmatch.Expression(path)
+		if v.Within(own, p.Regex) {
 			continue
 		}
 		candidates := intersections(own, p.Regex)
 		i := slices.IndexFunc(candidates, func(c string) bool {
-			return v.within(c, own) && v.within(c, p.Regex) && !v.path([]string{own, p.Regex}, []string{c}).exists
+			return v.Within(c, own) && v.Within(c, p.Regex) && !v.Path([]string{own, p.Regex}, []string{c}).Exists
 		})
 		if i < 0 {
 			return path, false
 		}
 		path = route.PathMatch{Kind: route.PathRegex, Value: candidates[i], Decoded: true}
-		if only := v.path(candidates[i:i+1], nil).text; only != "" && v.within(candidates[i], regexp.QuoteMeta(only)) {
+		if only := v.Path(candidates[i:i+1], nil).Text; only != "" && v.Within(candidates[i], regexp.QuoteMeta(only)) {
 			path.Kind, path.Value = route.PathExact, only
 		}
 	}
@@ -230,14 +231,14 @@ func intersections(path, pattern string) []string {
 // coverSpellings handles a path that is only redirected here, but restricted on another listener. No guard covers
 // its other spellings on this one, so they must not reach a later rule that forwards them.
 func (v *virtualHost) coverSpellings(r *rule) {
-	if !r.guarded || restricts(&r.Rule) || r.Redirect == nil || r.Redirect.Scheme != "https" || expression(r.Path) == anyPath {
+	if !r.guarded || restricts(&r.Rule) || r.Redirect == nil || r.Redirect.Scheme != "https" || httpmatch.Expression(r.Path) == httpmatch.AnyPath {
 		return
 	}
 	if slices.ContainsFunc(v.after(r), func(o *rule) bool {
-		return (o.forwards() || o.stays() && o.place.Redirect == nil) && v.overlap(expression(o.Path), expression(r.Path))
+		return (o.forwards() || o.stays() && o.place.Redirect == nil) && v.Overlap(httpmatch.Expression(o.Path), httpmatch.Expression(r.Path))
 	}) {
 		for i := range r.matches {
-			r.matches[i] = r.matches[i].asRegex(0)
+			r.matches[i] = r.matches[i].AsRegex(0)
 		}
 	}
 }

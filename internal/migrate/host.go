@@ -9,6 +9,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/hcm"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
 	"aether.io/aether/internal/routing/httprule"
@@ -24,7 +25,7 @@ type rule struct {
 	origin  object.Key // the Ingress or route
 	place   httprule.Match
 	guarded bool // this rule, or another one for the same path of the Ingress, restricts access
-	matches []match
+	matches []httpmatch.Ranked
 }
 
 func (r *rule) stays() bool { return r.site == nil }
@@ -38,7 +39,7 @@ func (r *rule) hostname(host string) string { return hostname.BestMatch(r.place.
 
 // conditions returns the expressions that the path must and must not match.
 func (r *rule) conditions() (all, none []string) {
-	all = []string{expression(r.Path)}
+	all = []string{httpmatch.Expression(r.Path)}
 	for _, p := range r.Patterns {
 		if p.Invert {
 			none = append(none, p.Regex)
@@ -76,7 +77,7 @@ func restricts(r *expansion.Rule) bool {
 
 // virtualHost holds the rules of all routes and Ingresses for one host on one listener, in their order.
 type virtualHost struct {
-	*languages
+	*httpmatch.Languages
 	name     string
 	rules    []*rule
 	hasClass bool // the input or the result has an IngressClass with the dialect IngressNginx
@@ -84,7 +85,7 @@ type virtualHost struct {
 
 // virtualHost collects the rules of the sites, and those of the routes and Ingresses that stay.
 func (m *migration) virtualHost(at key.Host, sites []*site) *virtualHost {
-	v := &virtualHost{languages: m.languages, name: at.Host}
+	v := &virtualHost{Languages: m.languages, name: at.Host}
 	for _, s := range sites {
 		for i := range s.Rules {
 			r := (&rule{Rule: s.Rules[i], site: s, origin: s.ingress.key(), guarded: s.ingress.guarded[[2]string{s.Name, s.Rules[i].Name}]}).clone()
@@ -127,8 +128,8 @@ func staying(e table.Entry, later []table.Entry) *rule {
 		r.Headers = append(r.Headers, route.HeaderMatch{Name: "?" + q.Name, Value: q.Value, Regex: q.Regex})
 	}
 	for _, o := range append([]table.Entry{e}, later...) {
-		next := match{paths: expression(o.Path), method: e.Method, headers: r.Headers, fixed: &o.Rank}
-		known := slices.ContainsFunc(r.matches, func(m match) bool { return m.paths == next.paths && m.rank() == next.rank() })
+		next := httpmatch.Ranked{Paths: httpmatch.Expression(o.Path), Method: e.Method, Headers: r.Headers, Fixed: &o.Rank}
+		known := slices.ContainsFunc(r.matches, func(m httpmatch.Ranked) bool { return m.Paths == next.Paths && m.Rank() == next.Rank() })
 		if !known && o.Origin == e.Origin && (len(r.matches) == 0 || sameIngressRule(&o, &e)) {
 			r.matches = append(r.matches, next)
 		}
@@ -195,21 +196,21 @@ func (v *virtualHost) giveUp(r *rule, format string, args ...any) {
 
 // prune removes the conditions that decide nothing, and the rule if it receives no requests.
 func (v *virtualHost) prune(r *rule) {
-	own := expression(r.Path)
+	own := httpmatch.Expression(r.Path)
 	r.Patterns = slices.DeleteFunc(r.Patterns, func(p expansion.Pattern) bool {
-		return p.Invert && !v.overlap(own, p.Regex) || !p.Invert && v.within(own, p.Regex)
+		return p.Invert && !v.Overlap(own, p.Regex) || !p.Invert && v.Within(own, p.Regex)
 	})
 	all, none := r.conditions()
 	var by []string
 	for _, o := range v.before(r) {
 		theirs, except := o.conditions()
-		if len(theirs) == 1 && !v.diverge(own, theirs[0]) && v.impliesAll(r.Headers, o.Headers) && !slices.ContainsFunc(except, func(e string) bool { return !slices.Contains(none, e) }) {
-			if none = append(none, theirs[0]); o.origin != r.origin && v.within(own, theirs[0]) {
+		if len(theirs) == 1 && !v.Diverge(own, theirs[0]) && v.ImpliesAll(r.Headers, o.Headers) && !slices.ContainsFunc(except, func(e string) bool { return !slices.Contains(none, e) }) {
+			if none = append(none, theirs[0]); o.origin != r.origin && v.Within(own, theirs[0]) {
 				by = append(by, o.origin.String())
 			}
 		}
 	}
-	if v.path(all, none).exists && !v.contradict(r.Headers, r.Headers) {
+	if v.Path(all, none).Exists && !v.Contradict(r.Headers, r.Headers) {
 		return
 	}
 	if v.remove(r); len(by) > 0 && r.forwards() && r.Name != expansion.DefaultRule {

@@ -21,7 +21,9 @@ func TestPathsShareOnePolicyForTheirLimits(t *testing.T) {
 				if !is {
 					continue
 				}
-				limited += int(bit(hasLimits(&p.Spec)))
+				if hasLimits(&p.Spec) {
+					limited++
+				}
 				for _, target := range p.Spec.TargetRefs {
 					if !p.Spec.Merge || hasLimits(&p.Spec) != (target.SectionName == nil) {
 						t.Errorf("%s must merge, and only the limits may target a whole route:\n%s", d.Key, got)

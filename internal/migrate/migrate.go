@@ -20,6 +20,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/ingressnginx"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/ingress/nginx"
@@ -61,7 +62,7 @@ type migration struct {
 	translation *analyze.Translation
 	objects     map[object.Key]object.Object
 	view        routing.View
-	languages   *languages
+	languages   *httpmatch.Languages
 	policies    map[policyTarget][]object.Key
 	expansions  map[object.Key]route.Expansion // one for each Ingress that Aether serves, selected or not
 	remaining   map[key.Host][]table.Entry     // the matches after the selected Ingresses are deleted
@@ -85,7 +86,7 @@ func Run(c Config, documents []analyze.Document) (result Result, err error) {
 		return nil, err
 	}
 	m := &migration{
-		config: &c, plan: p, translation: t, objects: t.Objects, languages: newLanguages(), policies: indexPolicies(t.Objects),
+		config: &c, plan: p, translation: t, objects: t.Objects, languages: httpmatch.NewLanguages(), policies: indexPolicies(t.Objects),
 		expansions: map[object.Key]route.Expansion{}, remaining: map[key.Host][]table.Entry{}, selected: map[object.Key]*source{},
 		listeners: map[key.Host]*listener{}, names: map[object.Key]bool{}, gateways: map[key.Name]*needs{},
 	}

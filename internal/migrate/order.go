@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/routing/ingress/expansion"
 )
 
@@ -27,51 +28,53 @@ func (v *virtualHost) order() {
 
 // precedes reports whether a match of a rule wins over a match of a later rule. Among equal ranks, a route that stays
 // is the older one, and the order of two new routes is unknown.
-func precedes(r *rule, m match, later *rule, o match) bool {
-	own, theirs := m.rank(), o.rank()
-	return cmp.Or(slices.Compare(own[:], theirs[:]), int(bit(r.stays() || r.site == later.site))) > 0
+func precedes(r *rule, m httpmatch.Ranked, later *rule, o httpmatch.Ranked) bool {
+	own, theirs := m.Rank(), o.Rank()
+	order := slices.Compare(own[:], theirs[:])
+	winsTie := r.stays() || r.site == later.site
+	return order > 0 || order == 0 && winsTie
 }
 
 // keepAhead makes one match of a rule win over the matches of a later rule.
 func (v *virtualHost) keepAhead(r *rule, index int, later *rule) {
 	for _, o := range later.matches {
 		m := r.matches[index]
-		if m.guardOnly || o.guardOnly || precedes(r, m, later, o) {
+		if m.GuardOnly || o.GuardOnly || precedes(r, m, later, o) {
 			continue
 		}
-		shared := v.shared(m, o)
-		if !shared.exists || !r.stays() && slices.ContainsFunc(r.matches, func(own match) bool { return precedes(r, own, later, o) && v.takesShared(own, m, o) }) {
+		shared := v.Shared(m, o)
+		if !shared.Exists || !r.stays() && slices.ContainsFunc(r.matches, func(own httpmatch.Ranked) bool { return precedes(r, own, later, o) && v.TakesShared(own, m, o) }) {
 			continue
 		}
 		if r.stays() || !v.raise(r, index, later, o) {
-			v.reportOrder(r, later, shared.text)
+			v.reportOrder(r, later, shared.Text)
 		}
 	}
 }
 
 // raise adds a match for the requests that two matches share, or else turns the first into a longer expression.
-func (v *virtualHost) raise(r *rule, index int, later *rule, o match) bool {
+func (v *virtualHost) raise(r *rule, index int, later *rule, o httpmatch.Ranked) bool {
 	m := r.matches[index]
-	if headers, exact := v.distinct(slices.Concat(m.headers, o.headers)); exact && !later.stays() && len(r.matches) < maxMatches && v.within(o.paths, m.paths) {
-		both := match{path: o.path, paths: o.paths, method: cmp.Or(m.method, o.method), headers: headers}
+	if headers, exact := v.Distinct(slices.Concat(m.Headers, o.Headers)); exact && !later.stays() && len(r.matches) < maxMatches && v.Within(o.Paths, m.Paths) {
+		both := httpmatch.Ranked{Path: o.Path, Paths: o.Paths, Method: cmp.Or(m.Method, o.Method), Headers: headers}
 		if precedes(r, both, later, o) {
 			r.matches = append(r.matches, both)
 			return true
 		}
 	}
 	const maxLength = 1024
-	rank, length := o.rank(), 0
+	rank, length := o.Rank(), 0
 	if rank[0] == expansion.RegexClass {
 		length = rank[1] + 1
 	}
 	if length > maxLength {
 		return false
 	}
-	if m = m.asRegex(length); !precedes(r, m, later, o) || len(m.path.Value) > maxLength || r.matches[index].path.Kind == route.PathExact {
+	if m = m.AsRegex(length); !precedes(r, m, later, o) || len(m.Path.Value) > maxLength || r.matches[index].Path.Kind == route.PathExact {
 		return false
 	}
-	if literal := r.matches[index]; literal.path.Kind != route.PathRegex && restricts(&r.Rule) && len(r.matches) < maxMatches {
-		literal.guardOnly = true
+	if literal := r.matches[index]; literal.Path.Kind != route.PathRegex && restricts(&r.Rule) && len(r.matches) < maxMatches {
+		literal.GuardOnly = true
 		r.matches = append(r.matches, literal)
 	}
 	r.matches[index] = m

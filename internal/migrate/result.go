@@ -55,7 +55,9 @@ func (s *Section) note(severity Severity, field, format string, args ...any) {
 func (r Result) Errors() (n int) {
 	for _, s := range r {
 		for _, note := range s.Notes {
-			n += int(bit(note.Severity == Error))
+			if note.Severity == Error {
+				n++
+			}
 		}
 	}
 	return n

@@ -12,6 +12,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/hostname"
@@ -83,7 +84,7 @@ func (m *migration) rule(r *rule) printedRule {
 	out.Filters, out.BackendRefs = r.filters(), m.backendRefs(r)
 	out.Filters = append(out.Filters, m.mirrorFilters(r)...)
 	for _, own := range r.matches {
-		out.Matches = append(out.Matches, own.object())
+		out.Matches = append(out.Matches, routeMatch(own))
 	}
 	return out
 }
@@ -166,12 +167,12 @@ func (m *migration) backendRefs(r *rule) (list []gatewayv1.HTTPBackendRef) {
 
 const h2c = "kubernetes.io/h2c"
 
-func (m match) object() gatewayv1.HTTPRouteMatch {
+func routeMatch(m httpmatch.Ranked) gatewayv1.HTTPRouteMatch {
 	kind := map[route.PathKind]gatewayv1.PathMatchType{
 		route.PathPrefix: gatewayv1.PathMatchPathPrefix, route.PathExact: gatewayv1.PathMatchExact, route.PathRegex: gatewayv1.PathMatchRegularExpression,
-	}[m.path.Kind]
-	out := gatewayv1.HTTPRouteMatch{Path: &gatewayv1.HTTPPathMatch{Type: &kind, Value: &m.path.Value}, Method: optional(gatewayv1.HTTPMethod(m.method))}
-	for _, h := range m.headers {
+	}[m.Path.Kind]
+	out := gatewayv1.HTTPRouteMatch{Path: &gatewayv1.HTTPPathMatch{Type: &kind, Value: &m.Path.Value}, Method: optional(gatewayv1.HTTPMethod(m.Method))}
+	for _, h := range m.Headers {
 		next := gatewayv1.HTTPHeaderMatch{Name: gatewayv1.HTTPHeaderName(h.Name), Value: h.Value}
 		if h.Regex {
 			next.Type = new(gatewayv1.HeaderMatchRegularExpression)

@@ -13,6 +13,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/route"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/hostname"
@@ -195,7 +196,7 @@ func (m *migration) shareListener(l *listener) {
 		final := false // a converted rule takes all requests, whatever the number of labels in their host
 		for _, e := range m.view.Lookup(at.Table, name).Entries {
 			own, moves := hostname.Covers(at.Host, e.Host.Name), m.selected[e.Origin]
-			final = final || own && moves != nil && expression(e.Path) == anyPath && slices.Equal(e.Headers, expansion.OneLabel(e.Host.Name))
+			final = final || own && moves != nil && httpmatch.Expression(e.Path) == httpmatch.AnyPath && slices.Equal(e.Headers, expansion.OneLabel(e.Host.Name))
 			switch {
 			case e.Origin.Kind == "" || e.Origin.Kind == object.IngressParameters || final && !own:
 				continue
@@ -311,7 +312,7 @@ func (m *migration) verifyClients(s *site) {
 	for _, h := range c.Headers {
 		in.needs.headers = slice.AppendNew(in.needs.headers, configv1.ClientCertificateHeader{Name: configv1.ClientHeaderName(h.Name), From: configv1.ClientCertificateDetail(h.Detail)})
 		needsCertificate := func(own route.HeaderMatch) bool {
-			return own.Name == h.Name && !m.languages.matches(values(own), "NONE")
+			return own.Name == h.Name && !m.languages.Matches(httpmatch.Values(own), "NONE")
 		}
 		if h.Detail == "Result" && slices.ContainsFunc(s.Rules, func(r expansion.Rule) bool {
 			return len(r.Backends) > 0 && !slices.ContainsFunc(r.Headers, needsCertificate)

@@ -11,7 +11,7 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
 	"aether.io/aether/internal/envoy/route"
-	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
@@ -98,7 +98,7 @@ func (d *routeDraft) rules() (list []action) {
 	return list
 }
 
-func routeMatch(m migrate.Match) gatewayv1.HTTPRouteMatch {
+func routeMatch(m httpmatch.Match) gatewayv1.HTTPRouteMatch {
 	kinds := map[route.PathKind]gatewayv1.PathMatchType{
 		route.PathExact: gatewayv1.PathMatchExact, route.PathPrefix: gatewayv1.PathMatchPathPrefix, route.PathRegex: gatewayv1.PathMatchRegularExpression,
 	}

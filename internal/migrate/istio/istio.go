@@ -15,6 +15,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
@@ -22,7 +23,7 @@ import (
 type converter struct {
 	*migrate.Conversion
 	settings     settings
-	matcher      migrate.Matcher
+	matcher      httpmatch.Matcher
 	services     map[string][]*corev1.Service // The key is the namespace.
 	pods         map[string][]*corev1.Pod     // The key is the namespace. Istio's gateways are left out.
 	namespaces   []string                     // These namespaces get the settings of the root namespace.
@@ -40,7 +41,7 @@ type converter struct {
 // Convert converts all objects of Istio.
 func Convert(in *migrate.Conversion) {
 	c := &converter{
-		Conversion: in, matcher: migrate.NewMatcher(),
+		Conversion: in, matcher: httpmatch.NewMatcher(),
 		services: map[string][]*corev1.Service{}, pods: map[string][]*corev1.Pod{}, bindings: map[string][]*binding{},
 		laterPods: map[string]*configv1.AccessPolicy{},
 	}

@@ -7,7 +7,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/envoy/route"
-	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/routing/hostname"
 )
@@ -29,13 +29,13 @@ type splitter struct {
 
 // region holds the requests of a match that satisfy none of the excluded matches.
 type region struct {
-	migrate.Match
-	excluded []migrate.Match
+	httpmatch.Match
+	excluded []httpmatch.Match
 }
 
 // piece is an entry of a list in which the first match wins.
 type piece struct {
-	migrate.Match
+	httpmatch.Match
 	decision
 }
 
@@ -55,7 +55,7 @@ func (s *splitter) split(r region) []piece {
 }
 
 // nextTest finds a value of an undecided condition that divides a region. It also returns the part that matches.
-func (s *splitter) nextTest(r region) (test, inside migrate.Match, found bool) {
+func (s *splitter) nextTest(r region) (test, inside httpmatch.Match, found bool) {
 	for _, p := range s.gateway.policies {
 		matches := s.matcherFor(p, r)
 		for _, cl := range slice.Where(p.clauses, func(cl clause) bool { return cl.holds(matches) == maybe }) {
@@ -90,7 +90,7 @@ func (s *splitter) matcherFor(p *policy, r region) func(condition, string) truth
 			return maybe
 		case s.matcher.Covers(test, r.Match):
 			return yes
-		case !s.matcher.Overlap(test, r.Match), slices.ContainsFunc(r.excluded, func(m migrate.Match) bool { return s.matcher.Covers(m, test) }):
+		case !s.matcher.Overlap(test, r.Match), slices.ContainsFunc(r.excluded, func(m httpmatch.Match) bool { return s.matcher.Covers(m, test) }):
 			return no
 		}
 		return maybe
@@ -146,7 +146,7 @@ func (g *gateway) joinHeaders(p *policy) {
 }
 
 // testFor returns the match for a value of a condition, or false if a route cannot see the attribute.
-func (s *splitter) testFor(p *policy, cond condition, value string) (migrate.Match, bool) {
+func (s *splitter) testFor(p *policy, cond condition, value string) (httpmatch.Match, bool) {
 	m := anyRequest()
 	switch cond.attribute {
 	case methodAttribute:
@@ -200,7 +200,7 @@ func patternExpression(pattern string) string {
 }
 
 // intersect extends [migrate.Matcher.Intersect] to a path with a literal start and a test for a literal end.
-func (s *splitter) intersect(m, test migrate.Match) (migrate.Match, bool) {
+func (s *splitter) intersect(m, test httpmatch.Match) (httpmatch.Match, bool) {
 	both, found := s.matcher.Intersect(m, test)
 	prefix, isPrefix := literal(strings.CutSuffix(m.Path.Value, ".*"))
 	suffix, isSuffix := literal(strings.CutPrefix(test.Path.Value, ".*"))

@@ -10,6 +10,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/slice"
@@ -21,7 +22,7 @@ import (
 type entry struct {
 	owner     *migrate.Subject
 	namespace string
-	match     migrate.Match
+	match     httpmatch.Match
 	action
 }
 
@@ -156,7 +157,7 @@ func (c *converter) order(table []entry) (kept []entry) {
 			sizes[e.owner]++
 		}
 	}
-	var matches []*migrate.Match
+	var matches []*httpmatch.Match
 	for i := range kept {
 		matches = append(matches, &kept[i].match)
 	}

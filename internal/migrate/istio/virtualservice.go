@@ -14,6 +14,7 @@ import (
 
 	"aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/migrate/httpmatch"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/hostname"
@@ -85,8 +86,8 @@ func (m stringMatch) condition(name string) route.HeaderMatch {
 	return route.HeaderMatch{Name: name, Value: m.expression(), Regex: true}
 }
 
-func anyRequest() migrate.Match {
-	return migrate.Match{Path: route.PathMatch{Kind: route.PathPrefix, Value: "/"}}
+func anyRequest() httpmatch.Match {
+	return httpmatch.Match{Path: route.PathMatch{Kind: route.PathPrefix, Value: "/"}}
 }
 
 // prefix returns the start of the path that a rewrite replaces, or false if it replaces the whole path.
@@ -110,12 +111,12 @@ func (m httpMatch) path() route.PathMatch {
 }
 
 // convert returns equivalent matches. With an error, they match more requests.
-func (m httpMatch) convert() (list []migrate.Match, err error) {
-	out := migrate.Match{Path: m.path()}
+func (m httpMatch) convert() (list []httpmatch.Match, err error) {
+	out := httpmatch.Match{Path: m.path()}
 	if _, err := regexp.Compile(out.Path.Value); err != nil && out.Path.Kind == route.PathRegex {
-		return []migrate.Match{anyRequest()}, err
+		return []httpmatch.Match{anyRequest()}, err
 	}
-	wider := []migrate.Match{out}
+	wider := []httpmatch.Match{out}
 	for _, name := range key.Sorted(m.Headers, strings.Compare) {
 		out.Headers = append(out.Headers, m.Headers[name].condition(strings.ToLower(name)))
 	}
@@ -131,7 +132,7 @@ func (m httpMatch) convert() (list []migrate.Match, err error) {
 		}
 	}
 	if m.Method == nil {
-		return []migrate.Match{out}, nil
+		return []httpmatch.Match{out}, nil
 	}
 	for method := range strings.SplitSeq(strings.Trim(m.Method.expression(), "^()$"), "|") {
 		if !slices.Contains(routeMethods, method) {

@@ -1,4 +1,4 @@
-package migrate
+package httpmatch
 
 import (
 	"encoding/binary"
@@ -7,55 +7,56 @@ import (
 	"strings"
 )
 
-// languages answers questions about the texts that regular expressions match in full. If an expression is invalid
+// Languages answers questions about the texts that regular expressions match in full. If an expression is invalid
 // or the search is too long, expressions are assumed to overlap, and none to be within another.
-type languages struct {
+type Languages struct {
 	programs map[string]*syntax.Prog // nil for an invalid expression
 	starts   map[string]string
-	examples map[string]example
+	examples map[string]Example
 }
 
-// example is a text with the requested properties. It is empty if the search was abandoned.
-type example struct {
-	text   string
-	exists bool
+// Example is a text with the requested properties. It is empty if the search was abandoned.
+type Example struct {
+	Text   string
+	Exists bool
 }
 
 // maxStates limits the work of one search.
 const maxStates = 20_000
 
-func newLanguages() *languages {
-	return &languages{programs: map[string]*syntax.Prog{}, starts: map[string]string{}, examples: map[string]example{}}
+// NewLanguages returns a Languages with an empty cache.
+func NewLanguages() *Languages {
+	return &Languages{programs: map[string]*syntax.Prog{}, starts: map[string]string{}, examples: map[string]Example{}}
 }
 
-// anyPath matches every path.
-const anyPath = "/.*"
+// AnyPath matches every path.
+const AnyPath = "/.*"
 
-// overlap reports whether a path matches all the expressions.
-func (l *languages) overlap(all ...string) bool { return l.path(all, nil).exists }
+// Overlap reports whether a path matches all the expressions.
+func (l *Languages) Overlap(all ...string) bool { return l.Path(all, nil).Exists }
 
-// within reports whether outer matches every path that inner does.
-func (l *languages) within(inner, outer string) bool {
-	return inner == outer || outer == anyPath || !l.path([]string{inner}, []string{outer}).exists
+// Within reports whether outer matches every path that inner does.
+func (l *Languages) Within(inner, outer string) bool {
+	return inner == outer || outer == AnyPath || !l.Path([]string{inner}, []string{outer}).Exists
 }
 
-// path looks for a path that matches all of one list and none of the other.
-func (l *languages) path(all, none []string) example {
-	if slices.ContainsFunc(all, func(regex string) bool { return l.diverge(all[0], regex) }) {
-		return example{}
+// Path looks for a path that matches all of one list and none of the other.
+func (l *Languages) Path(all, none []string) Example {
+	if slices.ContainsFunc(all, func(regex string) bool { return l.Diverge(all[0], regex) }) {
+		return Example{}
 	}
-	none = slices.DeleteFunc(slices.Clone(none), func(regex string) bool { return l.diverge(all[0], regex) })
-	return l.text(append(slices.Clip(all), anyPath), none)
+	none = slices.DeleteFunc(slices.Clone(none), func(regex string) bool { return l.Diverge(all[0], regex) })
+	return l.Text(append(slices.Clip(all), AnyPath), none)
 }
 
-// diverge reports whether the literal starts of two expressions show that they do not overlap.
-func (l *languages) diverge(a, b string) bool {
+// Diverge reports whether the literal starts of two expressions show that they do not overlap.
+func (l *Languages) Diverge(a, b string) bool {
 	a, b = l.start(a), l.start(b)
 	return !strings.HasPrefix(a, b) && !strings.HasPrefix(b, a)
 }
 
 // start returns the text with which every match starts, in lower case.
-func (l *languages) start(regex string) string {
+func (l *Languages) start(regex string) string {
 	text, known := l.starts[regex]
 	if known {
 		return text
@@ -71,8 +72,8 @@ func (l *languages) start(regex string) string {
 	return text
 }
 
-// text is like path for any text.
-func (l *languages) text(all, none []string) example {
+// Text is like Path for any text.
+func (l *Languages) Text(all, none []string) Example {
 	id := strings.Join(all, "\x00") + "\x01" + strings.Join(none, "\x00")
 	found, known := l.examples[id]
 	if known {
@@ -82,14 +83,14 @@ func (l *languages) text(all, none []string) example {
 	for _, regex := range slices.Concat(all, none) {
 		s.programs = append(s.programs, l.program(regex))
 	}
-	if found.exists = true; !slices.Contains(s.programs, nil) {
+	if found.Exists = true; !slices.Contains(s.programs, nil) {
 		found = s.run()
 	}
 	l.examples[id] = found
 	return found
 }
 
-func (l *languages) program(regex string) *syntax.Prog {
+func (l *Languages) program(regex string) *syntax.Prog {
 	p, known := l.programs[regex]
 	if !known {
 		if re, err := syntax.Parse(regex, syntax.Perl); err == nil {
@@ -100,8 +101,8 @@ func (l *languages) program(regex string) *syntax.Prog {
 	return p
 }
 
-// matches reports whether an expression matches a whole text.
-func (l *languages) matches(regex, text string) bool {
+// Matches reports whether an expression matches a whole text.
+func (l *Languages) Matches(regex, text string) bool {
 	p := l.program(regex)
 	if p == nil {
 		return false
@@ -129,7 +130,7 @@ type position struct {
 	threads [][]uint32
 }
 
-func (s search) run() example {
+func (s search) run() Example {
 	first := position{last: endOfText}
 	for _, p := range s.programs {
 		first.threads = append(first.threads, []uint32{uint32(p.Start)})
@@ -138,7 +139,7 @@ func (s search) run() example {
 	for queue := []position{first}; len(queue) > 0; queue = queue[1:] {
 		at := queue[0]
 		if s.satisfied(at) {
-			return example{at.text, true}
+			return Example{at.text, true}
 		}
 		for _, c := range alphabet {
 			if next, id := s.advance(at, c); id != "" && !seen[id] {
@@ -146,10 +147,10 @@ func (s search) run() example {
 			}
 		}
 		if len(seen) > maxStates {
-			return example{exists: true}
+			return Example{Exists: true}
 		}
 	}
-	return example{}
+	return Example{}
 }
 
 func (s search) satisfied(at position) bool {

@@ -1,4 +1,4 @@
-package migrate
+package httpmatch
 
 import (
 	"regexp"
@@ -14,16 +14,16 @@ func TestLanguagesAgreeWithRegexp(t *testing.T) {
 			paths = append(paths, paths[i]+string(c))
 		}
 	}
-	l := newLanguages()
+	l := NewLanguages()
 	for _, a := range expressions {
 		for _, b := range expressions {
 			x, y := regexp.MustCompile("^(?:"+a+")$"), regexp.MustCompile("^(?:"+b+")$")
-			both, first := l.path([]string{a, b}, nil), l.path([]string{a}, []string{b})
-			if both.exists && (!x.MatchString(both.text) || !y.MatchString(both.text)) || first.exists && (!x.MatchString(first.text) || y.MatchString(first.text)) {
+			both, first := l.Path([]string{a, b}, nil), l.Path([]string{a}, []string{b})
+			if both.Exists && (!x.MatchString(both.Text) || !y.MatchString(both.Text)) || first.Exists && (!x.MatchString(first.Text) || y.MatchString(first.Text)) {
 				t.Errorf("%s and %s: wrong examples %+v and %+v", a, b, both, first)
 			}
 			for _, p := range paths {
-				if in := x.MatchString(p); l.matches(a, p) != in || in && (y.MatchString(p) && !both.exists || !y.MatchString(p) && !first.exists) {
+				if in := x.MatchString(p); l.Matches(a, p) != in || in && (y.MatchString(p) && !both.Exists || !y.MatchString(p) && !first.Exists) {
 					t.Errorf("%s and %s: %q is missed", a, b, p)
 				}
 			}
@@ -32,8 +32,8 @@ func TestLanguagesAgreeWithRegexp(t *testing.T) {
 }
 
 func TestUndecidedExpressionsOverlapAndAreNotNested(t *testing.T) {
-	l := newLanguages()
-	if !l.overlap("/a(", "/a") || l.within("/a", "/a(") || l.within("/[ab]*a[ab]{16}", "/[ab]*a[ab]{16}|/x") {
+	l := NewLanguages()
+	if !l.Overlap("/a(", "/a") || l.Within("/a", "/a(") || l.Within("/[ab]*a[ab]{16}", "/[ab]*a[ab]{16}|/x") {
 		t.Error("an invalid expression or an abandoned search has decided a question")
 	}
 }

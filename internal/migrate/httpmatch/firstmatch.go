@@ -1,4 +1,4 @@
-package migrate
+package httpmatch
 
 import (
 	"cmp"
@@ -16,41 +16,41 @@ type Match struct {
 }
 
 // ranked treats each query parameter as a header, except in the rank.
-func (m Match) ranked() match {
-	out := match{path: m.Path, paths: expression(m.Path), method: m.Method, headers: slices.Clone(m.Headers)}
-	rank := out.rank()
+func (m Match) ranked() Ranked {
+	out := Ranked{Path: m.Path, Paths: Expression(m.Path), Method: m.Method, Headers: slices.Clone(m.Headers)}
+	rank := out.Rank()
 	rank[4] = len(m.Query)
-	out.fixed = &rank
+	out.Fixed = &rank
 	for _, q := range m.Query {
 		q.Name = "?" + q.Name
-		out.headers = append(out.headers, q)
+		out.Headers = append(out.Headers, q)
 	}
 	return out
 }
 
 // Matcher compares and orders matches, and caches its searches.
-type Matcher struct{ languages *languages }
+type Matcher struct{ languages *Languages }
 
 // NewMatcher returns a Matcher with an empty cache.
-func NewMatcher() Matcher { return Matcher{newLanguages()} }
+func NewMatcher() Matcher { return Matcher{NewLanguages()} }
 
 // Overlap reports whether a request may satisfy both matches.
-func (x Matcher) Overlap(a, b Match) bool { return x.languages.shared(a.ranked(), b.ranked()).exists }
+func (x Matcher) Overlap(a, b Match) bool { return x.languages.Shared(a.ranked(), b.ranked()).Exists }
 
 // Covers reports whether outer certainly matches every request that inner does.
 func (x Matcher) Covers(outer, inner Match) bool {
-	return x.languages.takesShared(outer.ranked(), inner.ranked(), inner.ranked())
+	return x.languages.TakesShared(outer.ranked(), inner.ranked(), inner.ranked())
 }
 
 // Intersect returns the match for the requests that two overlapping matches share, or false if it finds none.
 func (x Matcher) Intersect(a, b Match) (Match, bool) {
-	if !x.languages.within(expression(a.Path), expression(b.Path)) {
+	if !x.languages.Within(Expression(a.Path), Expression(b.Path)) {
 		a, b = b, a
 	}
-	headers, sameHeaders := x.languages.distinct(slices.Concat(a.Headers, b.Headers))
-	query, sameQuery := x.languages.distinct(slices.Concat(a.Query, b.Query))
+	headers, sameHeaders := x.languages.Distinct(slices.Concat(a.Headers, b.Headers))
+	query, sameQuery := x.languages.Distinct(slices.Concat(a.Query, b.Query))
 	both := Match{a.Path, cmp.Or(a.Method, b.Method), headers, query}
-	return both, sameHeaders && sameQuery && x.languages.within(expression(a.Path), expression(b.Path))
+	return both, sameHeaders && sameQuery && x.languages.Within(Expression(a.Path), Expression(b.Path))
 }
 
 // Order replaces paths with equivalent expressions until the first of any overlapping matches has precedence.
@@ -59,15 +59,15 @@ func (x Matcher) Intersect(a, b Match) (Match, bool) {
 func (x Matcher) Order(list []*Match, sameRoute func(i, j int) bool) bool {
 	const maxLength = 1024
 	loses := func(i, j int) bool {
-		own, theirs := list[i].ranked().rank(), list[j].ranked().rank()
+		own, theirs := list[i].ranked().Rank(), list[j].ranked().Rank()
 		return cmp.Or(slices.Compare(own[:], theirs[:]), int(bit(sameRoute(i, j)))) <= 0 && x.Overlap(*list[i], *list[j])
 	}
 	// No expression outranks an exact path, so such a path must give way first.
 	for j, m := range list {
-		m.Path = newMatch(m.Path, false).path
+		m.Path = NewRanked(m.Path, false).Path
 		for i := range j {
 			if m.Path.Kind == route.PathExact && loses(i, j) {
-				m.Path = m.ranked().asRegex(0).path
+				m.Path = m.ranked().AsRegex(0).Path
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func (x Matcher) Order(list []*Match, sameRoute func(i, j int) bool) bool {
 			if rank := expansion.RankOf(list[j].Path); rank[0] == expansion.RegexClass {
 				length = rank[1] + 1
 			}
-			m.Path = m.ranked().asRegex(length).path
+			m.Path = m.ranked().AsRegex(length).Path
 		}
 	}
 	return !slices.ContainsFunc(list, func(m *Match) bool { return len(m.Path.Value) > maxLength })
