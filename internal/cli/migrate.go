@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/migrate"
+	"aether.io/aether/internal/migrate/ingress"
 	"aether.io/aether/internal/model/plural"
 	"aether.io/aether/internal/routing/key"
 )
@@ -20,7 +21,7 @@ import (
 type migration struct {
 	source             inputFlags
 	all                bool
-	c                  migrate.Config
+	c                  ingress.Config
 	ingresses          []string
 	gateway, configMap string
 	from               string

@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/migrate/envoygateway"
+	"aether.io/aether/internal/migrate/ingress"
 	"aether.io/aether/internal/migrate/istio"
 	"aether.io/aether/internal/migrate/linkerd"
 	"aether.io/aether/internal/model/object"
@@ -57,13 +58,13 @@ func (m *migration) convert(cmd *cobra.Command, in *load.Input) (result migrate.
 	switch why, unlisted := in.Config.Unlisted[object.Ingress]; {
 	case len(selected) > 0:
 		m.c.FetchSecret = in.SecretFetcher(cmd.Context())
-		result, err = migrate.Convert(m.c, in.Documents, selected)
+		result, err = migrate.Convert(m.c.Config, in.Documents, selected)
 	case cmp.Or(m.from, fromIngress) != fromIngress:
 		err = cmp.Or(firstUnread(in), fmt.Errorf("found no object of %s to convert", foreign.Product(m.from).Title()))
 	case unlisted:
 		err = fmt.Errorf("list the kind %s: %s", object.Ingress, why)
 	default:
-		result, err = migrate.Run(m.c, in.Documents)
+		result, err = ingress.Convert(m.c, in.Documents)
 	}
 	for _, p := range found {
 		if selected[p] == nil {

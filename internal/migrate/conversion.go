@@ -104,7 +104,7 @@ func (c *Conversion) noteOrphans(converters Converters) {
 		kind, _ := routing.Describe(d.Key.Kind)
 		grants := kind.IsRoute() || denialOf(d.Object) != nil
 		if grants && c.Config.inNamespace(d.Key) && isCreated(d.Object) && slices.ContainsFunc(foreign.Origins(d.Object), converted) {
-			c.Note(Warning, "%s stays in effect, although its original is gone; delete it if you meant to revoke it, or else remove its annotation %s", d.Key, Annotation)
+			c.Note(Warning, "%s stays in effect, although its original is gone; delete it if you meant to revoke it, or else remove its annotation %s", d.Key, foreign.OriginAnnotation)
 		}
 	}
 }
@@ -197,7 +197,7 @@ func (c *Conversion) Native(k object.Key) *Subject {
 
 // Note adds a note that concerns no single object.
 func (c *Conversion) Note(severity Severity, format string, args ...any) {
-	c.general.note(severity, "", format, args...)
+	c.general.Note(severity, "", format, args...)
 }
 
 // All returns the input's objects of a type, by namespace and name.
@@ -207,7 +207,7 @@ func All[T object.Object](c *Conversion) (list []T) {
 			list = append(list, typed)
 		}
 	}
-	slices.SortFunc(list, func(a, b T) int { return keyOf("", a).Compare(keyOf("", b)) })
+	slices.SortFunc(list, func(a, b T) int { return KeyOf("", a).Compare(KeyOf("", b)) })
 	return list
 }
 

@@ -17,7 +17,7 @@ import (
 
 // Edit adds a copy of an existing object to the result, and returns it. Later calls return the same copy.
 func Edit[T object.Object](c *Conversion, kind object.Kind, original T) T {
-	k := keyOf(kind, original)
+	k := KeyOf(kind, original)
 	if out := c.byKey[k]; out != nil {
 		return out.object.(T)
 	}
@@ -66,7 +66,7 @@ func shorten(k object.Key, o object.Object) (object.Object, error) {
 	delete(meta.Annotations, corev1.LastAppliedConfigAnnotation)
 	short.SetLabels(meta.Labels)
 	short.SetAnnotations(meta.Annotations)
-	return identify(k, short), nil
+	return Identify(k, short), nil
 }
 
 func dropDefaults(parent string, value any) {

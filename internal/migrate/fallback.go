@@ -89,10 +89,10 @@ func (s *Subject) deny() {
 
 func (c *Conversion) addDenial(name string, denial object.Object, subjects []*Subject) {
 	for _, part := range c.validDenials(denial) {
-		subjects[0].Add(kindOf(part), key.Name{Namespace: part.GetNamespace(), Name: validName(name)}, part)
+		subjects[0].Add(KindOf(part), key.Name{Namespace: part.GetNamespace(), Name: validName(name)}, part)
 		for _, s := range subjects {
 			s.Share(part)
-			s.Unsupported("", "%s denies access in place of the check that is not converted", keyOf(kindOf(part), part))
+			s.Unsupported("", "%s denies access in place of the check that is not converted", KeyOf(KindOf(part), part))
 		}
 	}
 }
@@ -108,7 +108,7 @@ func validName(name string) string {
 // policy, and a policy for pods covers their whole namespace.
 func (c *Conversion) validDenials(denial object.Object) (parts []object.Object) {
 	invalid := func(o object.Object) bool {
-		named := identify(object.Key{Kind: kindOf(o), Namespace: o.GetNamespace(), Name: "denied"}, o)
+		named := Identify(object.Key{Kind: KindOf(o), Namespace: o.GetNamespace(), Name: "denied"}, o)
 		problem, err := c.problem(named)
 		return problem != "" || err != nil
 	}

@@ -25,7 +25,7 @@ import (
 type installed map[object.Key]analyze.Document
 
 func (all installed) put(k object.Key, o object.Object) {
-	all[k] = analyze.Document{Key: k, Object: identify(k, o)}
+	all[k] = analyze.Document{Key: k, Object: Identify(k, o)}
 }
 
 // analyze returns the findings for the input after Aether is installed and the outputs are applied.

@@ -45,7 +45,8 @@ type Section struct {
 // Result holds the sections in the order in which their objects must be applied.
 type Result []Section
 
-func (s *Section) note(severity Severity, field, format string, args ...any) {
+// Note adds a note, unless the section has it already.
+func (s *Section) Note(severity Severity, field, format string, args ...any) {
 	if n := (Note{severity, field, fmt.Sprintf(format, args...)}); !slices.Contains(s.Notes, n) {
 		s.Notes = append(s.Notes, n)
 	}
@@ -111,7 +112,7 @@ func marshal(objects []object.Object) (out []byte, err error) {
 		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 		var text []byte
 		delete(fields, "status")
-		if kindOf(o) == object.Namespace {
+		if KindOf(o) == object.Namespace {
 			delete(fields, "spec")
 		}
 		if err == nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/model/object"
@@ -45,29 +46,29 @@ type output struct {
 
 // Unsupported reports a setting that is not converted.
 func (s *Subject) Unsupported(field, format string, args ...any) {
-	s.note(Error, field, format, args...)
+	s.Note(Error, field, format, args...)
 }
 
 // Differs reports that some requests are served differently.
-func (s *Subject) Differs(field, format string, args ...any) { s.note(Warning, field, format, args...) }
+func (s *Subject) Differs(field, format string, args ...any) { s.Note(Warning, field, format, args...) }
 
 // Info adds a note that does not affect the verdict.
-func (s *Subject) Info(field, format string, args ...any) { s.note(Info, field, format, args...) }
+func (s *Subject) Info(field, format string, args ...any) { s.Note(Info, field, format, args...) }
 
 func (s *Subject) origin() foreign.Origin { return foreign.Origin{Product: s.product, Key: s.Key} }
 
 // Add adds a new object to the result, and sets its kind and name. A name that is taken gets a number.
 func (s *Subject) Add(kind object.Kind, wanted key.Name, o object.Object) {
 	c, k := s.conversion, wanted.Object(kind)
-	k.Name = numbered(wanted.Name, 1)
+	k.Name = Numbered(wanted.Name, 1)
 	for n := 2; c.inputs[k] != nil || c.byKey[k] != nil; n++ {
-		k.Name = numbered(wanted.Name, n)
+		k.Name = Numbered(wanted.Name, n)
 	}
 	s.put(k, o)
 }
 
 func (s *Subject) put(k object.Key, o object.Object) {
-	out := &output{key: k, object: identify(k, o), subjects: []*Subject{s}}
+	out := &output{key: k, object: Identify(k, o), subjects: []*Subject{s}}
 	s.handled = true
 	s.conversion.byKey[k] = out
 	s.conversion.outputs = append(s.conversion.outputs, out)
@@ -75,14 +76,10 @@ func (s *Subject) put(k object.Key, o object.Object) {
 
 // Share records that an object from [Subject.Add] or [Edit] replaces this subject too.
 func (s *Subject) Share(o object.Object) {
-	if out := s.conversion.byKey[keyOf(kindOf(o), o)]; out != nil {
+	if out := s.conversion.byKey[KeyOf(KindOf(o), o)]; out != nil {
 		s.handled = true
 		out.subjects = slice.AppendNew(out.subjects, s)
 	}
-}
-
-func kindOf(o object.Object) object.Kind {
-	return object.Kind(o.GetObjectKind().GroupVersionKind().Kind)
 }
 
 // Grant allows the objects of a kind and namespace to reference an object in another namespace.
@@ -95,7 +92,7 @@ func (s *Subject) Grant(from object.Kind, namespace string, to object.Key) {
 	for _, out := range s.conversion.outputs {
 		g, is := out.object.(*gatewayv1.ReferenceGrant)
 		if is && g.Namespace == to.Namespace && slices.Contains(g.Spec.From, entry) && slices.ContainsFunc(g.Spec.To, func(t gatewayv1.ReferenceGrantTo) bool {
-			return string(t.Kind) == string(to.Kind) && string(deref(t.Name)) == to.Name
+			return string(t.Kind) == string(to.Kind) && string(ptr.Deref(t.Name, "")) == to.Name
 		}) {
 			s.Share(g)
 			return
@@ -116,7 +113,7 @@ func (c *Conversion) drop(out *output) {
 func (out *output) annotate() {
 	var entries []string
 	if foreign.IsEdited(out.object) {
-		entries = strings.FieldsFunc(out.object.GetAnnotations()[Annotation], func(r rune) bool { return r == ',' })
+		entries = strings.FieldsFunc(out.object.GetAnnotations()[foreign.OriginAnnotation], func(r rune) bool { return r == ',' })
 	}
 	for _, s := range out.subjects {
 		if s.Raw != nil || s.Key != out.key {
@@ -125,7 +122,7 @@ func (out *output) annotate() {
 	}
 	if len(entries) > 0 {
 		slices.SortFunc(entries, cmp.Compare)
-		setAnnotation(out.object, Annotation, strings.Join(entries, ","))
+		setAnnotation(out.object, foreign.OriginAnnotation, strings.Join(entries, ","))
 	}
 }
 

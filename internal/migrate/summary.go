@@ -11,11 +11,6 @@ import (
 	"aether.io/aether/internal/routing/report"
 )
 
-// inNamespace reports whether an object belongs to the selected namespace, if there is one.
-func (c *Config) inNamespace(k object.Key) bool {
-	return c.Namespace == "" || k.Namespace == c.Namespace || k == object.Key{Kind: object.Namespace, Name: c.Namespace}
-}
-
 // printed returns the outputs that are in the selected namespace, and the grants that they need.
 func (c *Conversion) printed() []*output {
 	return slices.DeleteFunc(slices.Clone(c.outputs), func(out *output) bool {
@@ -80,7 +75,7 @@ func (c *Conversion) result() Result {
 		last = append(last, s.Section)
 	}
 	var total Section
-	total.note(Info, "", "objects: %s", analyze.CountVerdicts(counts))
+	total.Note(Info, "", "objects: %s", analyze.CountVerdicts(counts))
 	return slices.Concat(Result{c.general}, first, last, Result{total})
 }
 

@@ -95,13 +95,13 @@ func SelectedLabels(policy object.Object) (keys []string) {
 
 // problem returns why an API server would reject an object, or why it would stop selecting its pods.
 func (c *Conversion) problem(o object.Object) (string, error) {
-	if d, _ := routing.Describe(kindOf(o)); d.SelectsPods() {
+	if d, _ := routing.Describe(KindOf(o)); d.SelectsPods() {
 		keys := SelectedLabels(o)
 		if i := slices.IndexFunc(keys, foreign.IsInjectedLabel); i >= 0 {
 			return "pods lose the label " + keys[i] + " together with their sidecar; select them by other labels", nil
 		}
 	}
-	return c.Config.problem([]object.Object{o})
+	return c.Config.Problem([]object.Object{o})
 }
 
 // closeIneffective closes the subjects of a policy that would not apply, or the subject of a lost protection.
@@ -152,7 +152,7 @@ func (c *Conversion) addFindings(before, after []analyze.Finding) {
 			c.addForeignFinding(c.subjectOf(f.Origin), f)
 		case out != nil:
 			for _, s := range out.subjects {
-				s.note(Severity(f.Severity), "", "%s", describeFinding(f))
+				s.Note(Severity(f.Severity), "", "%s", describeFinding(f))
 			}
 		case !known[describeFinding(f)]:
 			c.Note(Severity(f.Severity), "with the result applied, %s", describeFinding(f))

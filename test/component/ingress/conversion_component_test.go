@@ -12,6 +12,7 @@ import (
 	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/migrate"
+	migrateingress "aether.io/aether/internal/migrate/ingress"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/framework/must"
 )
@@ -33,7 +34,7 @@ func (r *rig) convert(t *testing.T, in ingress, spec string, others ...string) {
 		Load:     load,
 		Analysis: analyze.Config{ControllerName: "example.com/ours", ReleaseNamespace: "aether-system", Now: time.Now()},
 	}
-	result := must.Get(migrate.Run(c, must.Get(load([]byte(strings.Join(input, "\n---\n"))))(t)))(t)
+	result := must.Get(migrateingress.Convert(migrateingress.Config{Config: c}, must.Get(load([]byte(strings.Join(input, "\n---\n"))))(t)))(t)
 	printed := must.Get(result.YAML())(t)
 	if result.Errors() > 0 {
 		t.Fatalf("the conversion has errors:\n%s", printed)

@@ -16,6 +16,7 @@ import (
 	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/migrate"
+	migrateingress "aether.io/aether/internal/migrate/ingress"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/framework/must"
@@ -63,7 +64,7 @@ func (r *rig) migrateAll(t *testing.T) (printed string, deletions []object.Chang
 		return reader.Read(t.Context(), []string{loader.Stdin})
 	}
 	c := migrate.Config{Load: load, Analysis: analyze.Config{ControllerName: controller, ReleaseNamespace: release, Now: time.Now()}}
-	result := must.Get(migrate.Run(c, documents))(t)
+	result := must.Get(migrateingress.Convert(migrateingress.Config{Config: c}, documents))(t)
 	text := must.Get(result.YAML())(t)
 	if result.Errors() > 0 {
 		t.Fatalf("the conversion has errors:\n%s", text)

@@ -68,7 +68,7 @@ func TestAppliedSettingsNameATestThatSetsThem(t *testing.T) {
 	tests := map[SettingKind]map[string][]string{
 		Annotation:     testLiterals(t, "../../../../test/component/ingress"),
 		ConfigMapKey:   testLiterals(t, "."),
-		ControllerFlag: testLiterals(t, "../../../migrate"),
+		ControllerFlag: testLiterals(t, "../../../migrate/ingress"),
 	}
 	for _, s := range Catalog() {
 		spelling := `^"` + s.Name + `"$`
