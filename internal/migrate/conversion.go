@@ -18,6 +18,8 @@ import (
 // Converters maps each product to the function that converts its objects.
 type Converters map[foreign.Product]func(*Conversion)
 
+func (all Converters) converts(o foreign.Origin) bool { return all[o.Product] != nil }
+
 // Conversion holds the input of a product's converter, and collects its output. A converter must not modify the input.
 type Conversion struct {
 	Config Config
@@ -49,7 +51,7 @@ func Convert(config Config, documents []analyze.Document, converters Converters)
 		Config: config, Objects: map[object.Key]object.Object{}, Workloads: slices.Clone(config.Analysis.Pods),
 		inputs: map[object.Key]*analyze.Document{}, index: map[subjectKey]*Subject{}, byKey: map[object.Key]*output{},
 	}
-	c.setDocuments(documents, converters)
+	c.documents, c.earlier = config.SplitEarlier(documents, converters.converts)
 	c.read(converters)
 	if config.Namespace != "" && !slices.Contains(c.Namespaces(), config.Namespace) {
 		return nil, fmt.Errorf("found no namespace %q to convert", config.Namespace)
@@ -69,48 +71,6 @@ func Convert(config Config, documents []analyze.Document, converters Converters)
 		return nil, fmt.Errorf("verify the result: %w", err)
 	}
 	return c.result(), nil
-}
-
-// setDocuments leaves out the objects that an earlier run has created from objects that still exist.
-func (c *Conversion) setDocuments(documents []analyze.Document, converters Converters) {
-	exists := map[object.Key]bool{}
-	for _, w := range c.Workloads {
-		exists[w.Owner] = true
-	}
-	for _, d := range documents {
-		switch {
-		case d.Foreign != nil:
-			exists[d.Foreign.Key] = true
-		case d.Workload != nil:
-			exists[d.Workload.Owner] = true
-		case !isCreated(d.Object):
-			exists[d.Key] = true
-		}
-	}
-	repeated := func(o foreign.Origin) bool { return converters[o.Product] != nil && exists[o.Key] }
-	for _, d := range documents {
-		if isCreated(d.Object) && slices.ContainsFunc(foreign.Origins(d.Object), repeated) {
-			c.earlier = append(c.earlier, d)
-		} else {
-			c.documents = append(c.documents, d)
-		}
-	}
-}
-
-// noteOrphans reports the policies and routes whose originals are gone. A deletion can end a move, or revoke access.
-func (c *Conversion) noteOrphans(converters Converters) {
-	converted := func(o foreign.Origin) bool { return converters[o.Product] != nil }
-	for _, d := range c.documents {
-		kind, _ := routing.Describe(d.Key.Kind)
-		grants := kind.IsRoute() || denialOf(d.Object) != nil
-		if grants && c.Config.inNamespace(d.Key) && isCreated(d.Object) && slices.ContainsFunc(foreign.Origins(d.Object), converted) {
-			c.Note(Warning, "%s stays in effect, although its original is gone; delete it if you meant to revoke it, or else remove its annotation %s", d.Key, foreign.OriginAnnotation)
-		}
-	}
-}
-
-func isCreated(o object.Object) bool {
-	return o != nil && !foreign.IsEdited(o) && len(foreign.Origins(o)) > 0
 }
 
 func (c *Conversion) read(converters Converters) {

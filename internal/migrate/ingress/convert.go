@@ -67,7 +67,7 @@ type migration struct {
 
 // Convert converts the selected Ingresses, and their controllers.
 func Convert(c Config, documents []analyze.Document) (result migrate.Result, err error) {
-	documents = withoutEarlierResults(&c, documents)
+	documents, _ = c.SplitEarlier(documents, func(o foreign.Origin) bool { return o.Product == "" && c.selects(o.Key) })
 	p, err := newPlan(&c, documents)
 	if err != nil {
 		return nil, err
@@ -86,19 +86,6 @@ func Convert(c Config, documents []analyze.Document) (result migrate.Result, err
 		result, err = m.run(p.documents)
 	})
 	return result, err
-}
-
-// withoutEarlierResults removes the objects that an earlier run has printed for the selected Ingresses.
-func withoutEarlierResults(c *Config, documents []analyze.Document) []analyze.Document {
-	selected := map[string]bool{}
-	for _, d := range documents {
-		if c.selects(d.Key) {
-			selected[d.Key.Namespace+"/"+d.Key.Name] = true
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(documents), func(d analyze.Document) bool {
-		return d.Object != nil && d.Key.Kind != object.Ingress && selected[d.Object.GetAnnotations()[foreign.OriginAnnotation]]
-	})
 }
 
 func (m *migration) run(documents []analyze.Document) (migrate.Result, error) {
