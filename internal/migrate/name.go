@@ -19,6 +19,17 @@ func Numbered(name string, n int) string {
 	return strings.TrimRight(name[:min(len(name), validation.DNS1123SubdomainMaxLength-len(suffix))], ".-") + suffix
 }
 
+// FreeKey returns the wanted key, with the first numbered name that is not taken.
+func FreeKey(wanted object.Key, taken func(object.Key) bool) object.Key {
+	k := wanted
+	for n := 1; ; n++ {
+		k.Name = Numbered(wanted.Name, n)
+		if !taken(k) {
+			return k
+		}
+	}
+}
+
 // Identify sets the kind and the name of an object.
 func Identify(k object.Key, o object.Object) object.Object {
 	d, _ := routing.Describe(k.Kind)

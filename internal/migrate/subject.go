@@ -59,11 +59,8 @@ func (s *Subject) origin() foreign.Origin { return foreign.Origin{Product: s.pro
 
 // Add adds a new object to the result, and sets its kind and name. A name that is taken gets a number.
 func (s *Subject) Add(kind object.Kind, wanted key.Name, o object.Object) {
-	c, k := s.conversion, wanted.Object(kind)
-	k.Name = Numbered(wanted.Name, 1)
-	for n := 2; c.inputs[k] != nil || c.byKey[k] != nil; n++ {
-		k.Name = Numbered(wanted.Name, n)
-	}
+	c := s.conversion
+	k := FreeKey(wanted.Object(kind), func(k object.Key) bool { return c.inputs[k] != nil || c.byKey[k] != nil })
 	s.put(k, o)
 }
 

@@ -53,7 +53,7 @@ func (p *plan) add(x *class) {
 	}
 	x.Objects = append(x.policies(), x.defaultBackendGrant()...)
 	for _, o := range x.Objects { // they replace those of an earlier run
-		p.replace(migrate.KeyOf(object.Kind(o.GetObjectKind().GroupVersionKind().Kind), o), o)
+		p.replace(migrate.KeyOf(migrate.KindOf(o), o), o)
 	}
 }
 

@@ -131,14 +131,11 @@ func (m *migration) grantObjects(in *source) (list []object.Object) {
 
 // name gives an object its kind, and a name that no other object has or is meant to have.
 func (m *migration) name(in *source, kind object.Kind, wanted key.Name, o object.Object) object.Object {
-	k := wanted.Object(kind)
-	for n := 1; ; n++ {
-		k.Name = migrate.Numbered(wanted.Name, n)
-		other := object.Key{Kind: object.Ingress, Namespace: k.Namespace, Name: k.Name}
-		if m.translation.Documents[k] == nil && !m.names[k] && (other == in.key() || m.translation.Documents[other] == nil) {
-			break
-		}
-	}
+	k := migrate.FreeKey(wanted.Object(kind), func(k object.Key) bool {
+		namesake := key.NameOf(k).Object(object.Ingress)
+		reserved := namesake != in.key() && m.translation.Documents[namesake] != nil
+		return reserved || m.names[k] || m.translation.Documents[k] != nil
+	})
 	m.names[k] = true
 	o.SetAnnotations(map[string]string{foreign.OriginAnnotation: in.name.String()})
 	return migrate.Identify(k, o)
