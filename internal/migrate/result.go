@@ -34,12 +34,14 @@ type Note struct {
 // Section is the result for one subject, such as an Ingress.
 type Section struct {
 	Subject string
-	// Verdict is set only for the objects of other products. The analysis has the verdicts for Ingresses.
+	// Verdict is set for an object to convert.
 	Verdict analyze.Verdict
 	Notes   []Note
 	// Merge is an object that is only shown, because the user must merge it into an existing one.
 	Merge   []object.Object
 	Objects []object.Object
+
+	printsVerdict bool // The comments have the verdict, except for Ingresses and their controllers.
 }
 
 // Result holds the sections in the order in which their objects must be applied.
@@ -53,10 +55,12 @@ func (s *Section) Note(severity Severity, field, format string, args ...any) {
 }
 
 // Errors returns the number of notes with the severity Error.
-func (r Result) Errors() (n int) {
+func (r Result) Errors() int { return r.count(Error) }
+
+func (r Result) count(severity Severity) (n int) {
 	for _, s := range r {
 		for _, note := range s.Notes {
-			if note.Severity == Error {
+			if note.Severity == severity {
 				n++
 			}
 		}
@@ -64,10 +68,21 @@ func (r Result) Errors() (n int) {
 	return n
 }
 
+// VerdictOf returns the verdict for the most severe note of the sections.
+func VerdictOf(sections ...Section) analyze.Verdict {
+	switch r := Result(sections); {
+	case r.count(Error) > 0:
+		return analyze.Unsupported
+	case r.count(Warning) > 0:
+		return analyze.Different
+	}
+	return analyze.Identical
+}
+
 // Lines returns the section's notes, and the objects to merge. No line has a line break or a control character.
 func (s Section) Lines() ([]string, error) {
 	var lines []string
-	if s.Verdict != "" {
+	if s.printsVerdict {
 		lines = append(lines, s.Subject+": "+string(s.Verdict))
 	}
 	for _, n := range s.Notes {

@@ -31,19 +31,6 @@ func (out *output) serves() bool {
 	return d.IsRoute() || d.Kind == object.Gateway || d.Kind == object.ListenerSet
 }
 
-func (s *Section) verdict() analyze.Verdict {
-	has := func(severity Severity) bool {
-		return slices.ContainsFunc(s.Notes, func(n Note) bool { return n.Severity == severity })
-	}
-	switch {
-	case has(Error):
-		return analyze.Unsupported
-	case has(Warning):
-		return analyze.Different
-	}
-	return analyze.Identical
-}
-
 // result returns the sections. Gateways and routes come last, so that none is served without its policies.
 func (c *Conversion) result() Result {
 	printed := c.printed()
@@ -63,7 +50,8 @@ func (c *Conversion) result() Result {
 		if !c.isSelected(s) || s.Raw == nil && len(s.Notes)+len(s.Merge)+len(early[s])+len(late[s]) == 0 {
 			continue
 		}
-		s.Verdict = s.verdict()
+		s.Verdict = VerdictOf(s.Section)
+		s.printsVerdict = true
 		counts[s.Verdict]++
 		if len(late[s]) == 0 {
 			s.Objects = early[s]

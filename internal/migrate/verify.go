@@ -174,7 +174,7 @@ func (c *Conversion) addForeignFinding(s *Subject, f analyze.Finding) {
 		case lost && out.serves():
 			c.drop(out)
 			out.subjects[0].Unsupported("", "%s is not printed, because Aether would serve it without the checks of %s", out.key, s.Key)
-		case f.Code == code.NoEffect && s.verdict() != analyze.Unsupported:
+		case f.Code == code.NoEffect && VerdictOf(s.Section) != analyze.Unsupported:
 			s.Share(out.object)
 		}
 	}

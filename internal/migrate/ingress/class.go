@@ -183,6 +183,7 @@ func (m *migration) classSections(x *class) (migrate.Result, error) {
 	if problem != "" {
 		return nil, fmt.Errorf("%s gives an invalid object; correct the setting, or leave out its key with --ignore-key: %s", x.Subject, problem)
 	}
+	x.Verdict = migrate.VerdictOf(append(slices.Clone(x.findings), x.Section)...)
 	return append(x.findings, x.Section), err
 }
 

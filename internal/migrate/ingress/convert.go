@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	networkingv1 "k8s.io/api/networking/v1"
@@ -131,7 +132,26 @@ func (m *migration) run(documents []analyze.Document) (migrate.Result, error) {
 		}
 		classes = append(classes, own...)
 	}
-	return slices.Concat(migrate.Result{m.general(), m.unknowns()}, classes, m.gatewaySections(), skipped, sections), nil
+	result := slices.Concat(migrate.Result{m.general(), m.unknowns()}, classes, m.gatewaySections(), skipped, sections)
+	m.setVerdicts(result)
+	return result, nil
+}
+
+// setVerdicts gives a verdict to each Ingress that is converted, or that an error keeps from being converted.
+// An Ingress can have several sections, such as one with the findings of its controller.
+func (m *migration) setVerdicts(result migrate.Result) {
+	sections, last := map[string]migrate.Result{}, map[string]int{}
+	for i, s := range result {
+		sections[s.Subject] = append(sections[s.Subject], s)
+		last[s.Subject] = i
+	}
+	for _, k := range slices.AppendSeq(slices.Clone(m.plan.withheld), maps.Keys(m.translation.Documents)) {
+		own := sections[k.String()]
+		failed := k.Kind == object.Ingress && own.Errors() > 0
+		if failed || m.selected[k] != nil {
+			result[last[k.String()]].Verdict = migrate.VerdictOf(own...)
+		}
+	}
 }
 
 // unknowns returns the notes for the controllers that the input may lack.
