@@ -24,7 +24,7 @@ type migration struct {
 	c                  ingress.Config
 	ingresses          []string
 	gateway, configMap string
-	from               string
+	from, output       string
 }
 
 func migrateCommand() *cobra.Command {
@@ -45,12 +45,15 @@ Each object of Envoy Gateway, Istio or Linkerd is reported as identical, differe
 An access check that cannot be converted becomes a policy that denies. Include the Gateways, routes,
 Services, Namespaces and workloads in the input, and render templates first.
 
+With -o json, standard output is one document with the objects, the verdicts and the notes.
+
 Exit status: 1 if the result has an error, 2 if the command could not run, otherwise 0.`,
 		Example: `  aetherctl migrate deploy/ > routes.yaml
   aetherctl migrate -A --ingress shop/web
   aetherctl migrate -n shop --gateway edge/web
   aetherctl migrate -A --from envoy-gateway
   aetherctl migrate -n shop --from istio
+  aetherctl migrate -A -o json
   aetherctl migrate -A --configmap ingress-nginx/ingress-nginx-controller`,
 		Annotations: map[string]string{errorStatusAnnotation: "2"},
 		Args: func(_ *cobra.Command, args []string) error {
@@ -66,6 +69,7 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 	}
 	s := cmd.Flags()
 	s.BoolVarP(&m.all, "all", "A", false, "read all namespaces of a cluster instead of files")
+	s.BoolVar(&m.all, "all-namespaces", false, "same as --all")
 	s.StringVarP(&m.c.Namespace, "namespace", "n", "", "convert only the objects of this namespace; without files, read a cluster")
 	s.StringVar(&m.from, "from", "", "objects to convert: ingress, envoy-gateway, istio or linkerd (default: ingress if the input has Ingresses, or else all)")
 	s.StringSliceVar(&m.ingresses, "ingress", nil, "Ingresses to convert, as NAMESPACE/NAME, or as NAME with -n (default: all)")
@@ -79,7 +83,9 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 	s.StringVar(&m.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
 	s.BoolVar(&m.source.c.Complete, "complete", false, "with files: do not assume that missing Services and Secrets exist")
 	m.source.prefixFlag(cmd)
+	outputFlag(cmd, &m.output, " (default: YAML with comments)")
 	cmd.MarkFlagsMutuallyExclusive("all", "namespace")
+	cmd.MarkFlagsMutuallyExclusive("all-namespaces", "namespace")
 	return cmd
 }
 
@@ -108,7 +114,11 @@ func (m *migration) run(cmd *cobra.Command, files []string) error {
 	if err != nil {
 		return err
 	}
-	return printMigration(cmd.OutOrStdout(), cmd.ErrOrStderr(), sections)
+	err = m.printResult(cmd.OutOrStdout(), sections)
+	if err != nil {
+		return fmt.Errorf("print the objects: %w", err)
+	}
+	return reportMigrationNotes(cmd.ErrOrStderr(), sections)
 }
 
 func (m *migration) check(cmd *cobra.Command, files []string) error {
@@ -118,7 +128,7 @@ func (m *migration) check(cmd *cobra.Command, files []string) error {
 	case len(files) == 0 && changed("complete"):
 		return errors.New("--complete applies only to files")
 	}
-	errs := []error{m.source.checkPrefix(), m.checkFrom(cmd)}
+	errs := []error{m.source.checkPrefix(), m.checkFrom(cmd), checkOutput(m.output)}
 	parse := func(flag, text string) key.Name {
 		n, valid := key.ParseName(text)
 		if !valid && text != "" {
@@ -137,15 +147,24 @@ func (m *migration) check(cmd *cobra.Command, files []string) error {
 	return errors.Join(errs...)
 }
 
-// printMigration prints the objects with their comments, and the notes on stderr.
-func printMigration(out, stderr io.Writer, result migrate.Result) error {
+func (m *migration) printResult(out io.Writer, result migrate.Result) error {
+	if m.output == "json" {
+		report, err := result.Report()
+		if err != nil {
+			return err
+		}
+		return printJSON(out, report)
+	}
 	text, err := result.YAML()
 	if err != nil {
 		return err
 	}
-	if _, err := out.Write(text); err != nil {
-		return fmt.Errorf("print the objects: %w", err)
-	}
+	_, err = out.Write(text)
+	return err
+}
+
+// reportMigrationNotes prints the notes, and fails if one is an error.
+func reportMigrationNotes(stderr io.Writer, result migrate.Result) error {
 	for _, s := range result {
 		lines, err := s.Lines()
 		if err != nil {

@@ -46,12 +46,15 @@ func TestMigratePrintsObjectsAndNotes(t *testing.T) {
 
 func TestMigrateRejectsBadArguments(t *testing.T) {
 	for args, want := range map[string]string{
-		"":                "nothing to migrate",
-		"-A -":            "cannot be combined",
-		"- --gateway web": `invalid --gateway "web"`,
-		"- --ingress web": `invalid --ingress "web"`,
-		"- --context c":   "select a cluster",
-		"-A --complete":   "applies only to files",
+		"":                         "nothing to migrate",
+		"-A -":                     "cannot be combined",
+		"- --gateway web":          `invalid --gateway "web"`,
+		"- --ingress web":          `invalid --ingress "web"`,
+		"- --context c":            "select a cluster",
+		"- -o xml":                 "unsupported output format",
+		"--all-namespaces -":       "cannot be combined",
+		"--all-namespaces -n shop": "none of the others can be",
+		"-A --complete":            "applies only to files",
 	} {
 		if _, stderr, status := runMigrate(t, "", strings.Fields(args)...); status != 2 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: got status %d and %q, want 2 and %q", args, status, stderr, want)

@@ -81,6 +81,10 @@ func TestMigrateProductFromCluster(t *testing.T) {
 	if status != 0 || !strings.Contains(out, "- port: 90") || strings.Contains(out, "blog") {
 		t.Errorf("exit status %d: %v\n%s", status, err, out)
 	}
+	out, status, err = execute(t, "", "migrate", "--all-namespaces", "--kubeconfig", apiServer(t, lists))
+	if !strings.Contains(out, "Server/shop/cart") || !strings.Contains(out, "Server/blog/cart") {
+		t.Errorf("for all namespaces, exit status %d: %v\n%s", status, err, out)
+	}
 	delete(lists, servers)
 	out, status, err = execute(t, "", "migrate", "-A", "--kubeconfig", apiServer(t, lists))
 	if status != 1 || !strings.Contains(out, "Server.policy.linkerd.io are unknown") {

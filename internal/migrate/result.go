@@ -17,7 +17,7 @@ import (
 // Severity says how much a note matters.
 type Severity string
 
-// Values of Severity.
+// Values of Severity. They appear in JSON output and must not change.
 const (
 	Error   Severity = "error"   // the result must not be applied as it is
 	Warning Severity = "warning" // some requests are served differently
@@ -121,18 +121,27 @@ func (r Result) YAML() ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// marshal returns a YAML document for each object, without a status.
+// manifest returns the fields of an object to print, without a status.
+func manifest(o object.Object) (map[string]any, error) {
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
+	if err != nil {
+		return nil, fmt.Errorf("encode %s/%s: %w", o.GetNamespace(), o.GetName(), err)
+	}
+	delete(fields, "status")
+	if KindOf(o) == object.Namespace {
+		delete(fields, "spec")
+	}
+	return fields, nil
+}
+
+// marshal returns a YAML document for each object.
 func marshal(objects []object.Object) (out []byte, err error) {
 	for _, o := range objects {
-		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
-		var text []byte
-		delete(fields, "status")
-		if KindOf(o) == object.Namespace {
-			delete(fields, "spec")
+		fields, err := manifest(o)
+		if err != nil {
+			return nil, err
 		}
-		if err == nil {
-			text, err = yaml.Marshal(fields)
-		}
+		text, err := yaml.Marshal(fields)
 		if err != nil {
 			return nil, fmt.Errorf("encode %s/%s: %w", o.GetNamespace(), o.GetName(), err)
 		}
