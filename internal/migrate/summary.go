@@ -11,11 +11,6 @@ import (
 	"aether.io/aether/internal/routing/report"
 )
 
-// inNamespace reports whether an object belongs to the selected namespace, if there is one.
-func (c *Config) inNamespace(k object.Key) bool {
-	return c.Namespace == "" || k.Namespace == c.Namespace || k == object.Key{Kind: object.Namespace, Name: c.Namespace}
-}
-
 // printed returns the outputs that are in the selected namespace, and the grants that they need.
 func (c *Conversion) printed() []*output {
 	return slices.DeleteFunc(slices.Clone(c.outputs), func(out *output) bool {
@@ -34,19 +29,6 @@ func (c *Conversion) isSelected(s *Subject) bool {
 func (out *output) serves() bool {
 	d, _ := routing.Describe(out.key.Kind)
 	return d.IsRoute() || d.Kind == object.Gateway || d.Kind == object.ListenerSet
-}
-
-func (s *Section) verdict() analyze.Verdict {
-	has := func(severity Severity) bool {
-		return slices.ContainsFunc(s.Notes, func(n Note) bool { return n.Severity == severity })
-	}
-	switch {
-	case has(Error):
-		return analyze.Unsupported
-	case has(Warning):
-		return analyze.Different
-	}
-	return analyze.Identical
 }
 
 // result returns the sections. Gateways and routes come last, so that none is served without its policies.
@@ -68,7 +50,8 @@ func (c *Conversion) result() Result {
 		if !c.isSelected(s) || s.Raw == nil && len(s.Notes)+len(s.Merge)+len(early[s])+len(late[s]) == 0 {
 			continue
 		}
-		s.Verdict = s.verdict()
+		s.Verdict = VerdictOf(s.Section)
+		s.printsVerdict = true
 		counts[s.Verdict]++
 		if len(late[s]) == 0 {
 			s.Objects = early[s]
@@ -80,7 +63,7 @@ func (c *Conversion) result() Result {
 		last = append(last, s.Section)
 	}
 	var total Section
-	total.note(Info, "", "objects: %s", analyze.CountVerdicts(counts))
+	total.Note(Info, "", "objects: %s", analyze.CountVerdicts(counts))
 	return slices.Concat(Result{c.general}, first, last, Result{total})
 }
 

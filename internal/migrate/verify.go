@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -85,17 +84,24 @@ func (c *Conversion) dropInvalid() error {
 	return c.shortenOutputs()
 }
 
-// injectedLabel matches the labels that a pod has only while it has a sidecar.
-var injectedLabel = regexp.MustCompile(`(^|[,!])(linkerd\.io/(control-plane-ns|workload-ns|proxy-\w+)|service\.istio\.io/canonical-\w+|security\.istio\.io/tlsMode)`)
+// SelectedLabels returns the sorted keys of the labels that the selector of a policy for pods reads.
+func SelectedLabels(policy object.Object) (keys []string) {
+	requirements, _ := podpolicy.Compile(policy, "", "").Selector.Requirements()
+	for _, r := range requirements {
+		keys = append(keys, r.Key())
+	}
+	return keys
+}
 
 // problem returns why an API server would reject an object, or why it would stop selecting its pods.
 func (c *Conversion) problem(o object.Object) (string, error) {
-	if d, _ := routing.Describe(kindOf(o)); d.SelectsPods() {
-		if m := injectedLabel.FindStringSubmatch(podpolicy.Compile(o, "", "").Selector.String()); m != nil {
-			return "pods lose the label " + m[2] + " together with their sidecar; select them by other labels", nil
+	if d, _ := routing.Describe(KindOf(o)); d.SelectsPods() {
+		keys := SelectedLabels(o)
+		if i := slices.IndexFunc(keys, foreign.IsInjectedLabel); i >= 0 {
+			return "pods lose the label " + keys[i] + " together with their sidecar; select them by other labels", nil
 		}
 	}
-	return c.Config.problem([]object.Object{o})
+	return c.Config.Problem([]object.Object{o})
 }
 
 // closeIneffective closes the subjects of a policy that would not apply, or the subject of a lost protection.
@@ -146,7 +152,7 @@ func (c *Conversion) addFindings(before, after []analyze.Finding) {
 			c.addForeignFinding(c.subjectOf(f.Origin), f)
 		case out != nil:
 			for _, s := range out.subjects {
-				s.note(Severity(f.Severity), "", "%s", describeFinding(f))
+				s.Note(Severity(f.Severity), "", "%s", describeFinding(f))
 			}
 		case !known[describeFinding(f)]:
 			c.Note(Severity(f.Severity), "with the result applied, %s", describeFinding(f))
@@ -168,7 +174,7 @@ func (c *Conversion) addForeignFinding(s *Subject, f analyze.Finding) {
 		case lost && out.serves():
 			c.drop(out)
 			out.subjects[0].Unsupported("", "%s is not printed, because Aether would serve it without the checks of %s", out.key, s.Key)
-		case f.Code == code.NoEffect && s.verdict() != analyze.Unsupported:
+		case f.Code == code.NoEffect && VerdictOf(s.Section) != analyze.Unsupported:
 			s.Share(out.object)
 		}
 	}
