@@ -163,3 +163,30 @@ func TestTraceDoubtsAPodThatIsNotYetStrict(t *testing.T) {
 		}
 	}
 }
+
+func TestRetryPolicyOfARouteOnAService(t *testing.T) {
+	const manifests = `
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {namespace: shop, name: repeat}
+spec:
+  parentRefs: [{group: "", kind: Service, name: cart, port: 80}]
+  rules:
+  - {name: again, matches: [{path: {value: /again}}], retry: {attempts: 1}, backendRefs: [{name: cart, port: 80}]}
+  - {name: once, backendRefs: [{name: cart, port: 80}]}
+---
+apiVersion: config.aether.io/v1
+kind: TrafficPolicy
+metadata: {namespace: shop, name: repeat}
+spec:
+  targetRefs:
+  - {group: gateway.networking.k8s.io, kind: HTTPRoute, name: repeat, sectionName: again}
+  - {group: gateway.networking.k8s.io, kind: HTTPRoute, name: repeat, sectionName: once}
+  retryNonIdempotent: true
+`
+	expectMatches(t, manifests, meshManifests+" -", map[string]string{
+		"trace http://cart.shop/again --from pod/web/front":         `all methods after a reset`,
+		"trace http://cart.shop/again --from pod/web/front -o json": `"TrafficPolicy/shop/repeat"[^}]*retryNonIdempotent`,
+		"analyze": `AET3332[^\n]*no effect on section once`,
+	})
+}

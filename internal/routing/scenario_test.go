@@ -86,6 +86,12 @@ func readManifests(t *testing.T, path string) []object.Change {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return parseManifests(t, path, data)
+}
+
+// parseManifests decodes YAML documents. path names them in errors.
+func parseManifests(t *testing.T, path string, data []byte) []object.Change {
+	t.Helper()
 	var changes []object.Change
 	documents := yamlutil.NewYAMLReader(newReader(data))
 	for {

@@ -52,6 +52,7 @@ func (g *generator) trafficPolicy(m metav1.ObjectMeta) *trafficv1.TrafficPolicy 
 		return o
 	}
 	o.Spec.Binding, o.Spec.Merge = g.IntN(3) == 0, g.IntN(2) == 0
+	o.Spec.RetryNonIdempotent = maybe(g, true)
 	g.addAction(&o.Spec)
 	for range g.IntN(3) {
 		o.Spec.RateLimits = append(o.Spec.RateLimits, trafficv1.RateLimit{Requests: 1, Unit: trafficv1.RateLimitHour, Per: maybe(g, trafficv1.RateLimitPerClientAddress)})

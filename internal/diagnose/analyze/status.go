@@ -160,7 +160,7 @@ func remarkCode(reason string) code.ID {
 		return code.PolicyReplaces
 	case routepolicy.ReasonOverridden:
 		return code.PolicyOverridden
-	case routepolicy.ReasonNeedsHTTP:
+	case routepolicy.ReasonNeedsHTTP, routepolicy.ReasonNeedsRetry:
 		return code.TrafficSettingUnused
 	case routepolicy.ReasonLimitNotShared, routepolicy.ReasonAnswersNotShared:
 		return code.LimitNotShared

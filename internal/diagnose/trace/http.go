@@ -215,7 +215,7 @@ func (a *attempt) useRule(e *table.Entry, withPolicies bool) selectedRule {
 	}
 	rules := a.rulesOf(e)
 	a.Filters = describeFilters(e.Route, rules.backendName)
-	if a.listener != nil && withPolicies { // policies do not apply to Services
+	if withPolicies {
 		a.addPolicies(rules)
 	}
 	return rules

@@ -40,6 +40,9 @@ func (a *attempt) addPolicies(rule selectedRule) {
 			a.callCheck(p, rule)
 		}
 	}
+	if a.listener == nil { // The route is on a Service.
+		return
+	}
 	site := routepolicy.Site{Route: rule.Origin, Listener: key.Section{Parent: a.listener.Parent(), Section: a.listener.Name}, Gateway: a.gateway.Name}
 	targets := site.Targets(rule.set.Section(rule.Rule))
 	for _, kind := range routing.RoutePolicyKinds() {

@@ -48,10 +48,30 @@ func (v Verdict) conditions(message string) []metav1.Condition {
 	return list
 }
 
-// ServiceVerdict is the result for a Service in the mesh, which is its own ancestor.
+// ServiceVerdict is the result for a Service in the mesh, which is its own ancestor and that of its routes.
 type ServiceVerdict struct {
 	Target   Target
 	Rejected condition.Problem
+	// RouteSetting names the only setting that applies, if the policy targets a route of the Service.
+	RouteSetting string
+}
+
+// extent describes the traffic that an accepted policy applies to.
+func (v ServiceVerdict) extent() string {
+	if v.RouteSetting != "" {
+		return "only " + v.RouteSetting + " applies to callers in the mesh, on rules that have their own retry"
+	}
+	return "it applies to callers in the mesh, and not to Gateways"
+}
+
+// AddService adds a verdict. A Service that several targets lead to gets one verdict with all their problems.
+func (r *Result) AddService(v ServiceVerdict) {
+	i := slices.IndexFunc(r.Services, func(o ServiceVerdict) bool { return o.Target == v.Target })
+	if i < 0 {
+		r.Services = append(r.Services, v)
+		return
+	}
+	r.Services[i].Rejected = r.Services[i].Rejected.And(v.Rejected)
 }
 
 // Unattached is an object that a policy names in vain, and that has no Gateway to report this under.
@@ -122,7 +142,7 @@ func (a *Ancestors) Status(c *incremental.Node, k object.Key, r Result) *gateway
 		value.Ancestors = append(value.Ancestors, a.entry(Target{Object: gw.Object(object.Gateway)}, r.Generation, conditions...))
 	}
 	for _, s := range r.Services[:min(len(r.Services), MaxAncestors-len(value.Ancestors))] {
-		message := r.Message + "; it applies to callers in the mesh, and not to Gateways"
+		message := r.Message + "; " + s.extent()
 		accepted := condition.TrueUnless(s.Rejected, gatewayv1.PolicyConditionAccepted, gatewayv1.PolicyReasonAccepted, message)
 		value.Ancestors = append(value.Ancestors, a.entry(s.Target, r.Generation, accepted))
 	}

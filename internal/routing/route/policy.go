@@ -94,6 +94,8 @@ func (p *gatewayParents) applyPolicies(c *incremental.Node, from *source, b *bin
 // PolicyTarget describes a route as the target of a policy.
 type PolicyTarget struct {
 	Gateways []key.Name // the managed Gateways that the route names as parents
+	Services []key.Name // the same for Services, if the mesh is enabled
+	Retrying []string   // the names of the rules that have a retry on a Service; "" stands for any rule
 	Rules    []string   // the names of the rules
 	MeshOnly bool       // every parent is a Service
 }
@@ -105,16 +107,37 @@ func (r *Routes) PolicyTarget(c *incremental.Node, k object.Key) (PolicyTarget, 
 	if !exists || !known {
 		return PolicyTarget{}, false
 	}
-	parents := kind.Spec(o).Parents
-	out := PolicyTarget{MeshOnly: len(parents) > 0}
-	for i := range parents {
-		to, _ := ParentOf(k.Namespace, &parents[i])
-		out.MeshOnly = out.MeshOnly && to.Kind == object.Service
-	}
+	out := PolicyTarget{MeshOnly: onlyServices(k.Namespace, kind.Spec(o).Parents)}
 	for _, b := range r.admitted.Get(c, k).Parents {
-		if b.Parent.Kind != object.Service && !slices.Contains(out.Gateways, b.Gateway) {
+		onService := b.Parent.Kind == object.Service
+		switch {
+		case !onService && !slices.Contains(out.Gateways, b.Gateway):
 			out.Gateways, out.Rules = append(out.Gateways, b.Gateway), b.rules().Sections
+		case onService && !kind.Layer4() && !slices.Contains(out.Services, b.Parent.Name):
+			out.Services = append(out.Services, b.Parent.Name)
+			out.Rules, out.Retrying = b.rules().Sections, retryingRules(b.rules().Set)
 		}
 	}
 	return out, true
+}
+
+// retryingRules returns the value of [PolicyTarget.Retrying].
+func retryingRules(set httprule.Set) (names []string) {
+	for i := range set.Matches {
+		if m := &set.Matches[i]; m.Retry != nil {
+			names = append(names, "", set.Section(m.Rule))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// onlyServices reports whether a route has parents, and all of them are Services.
+func onlyServices(namespace string, parents []gatewayv1.ParentReference) bool {
+	for i := range parents {
+		if to, _ := ParentOf(namespace, &parents[i]); to.Kind != object.Service {
+			return false
+		}
+	}
+	return len(parents) > 0
 }

@@ -67,7 +67,7 @@ func (p *serviceParents) bind(c *incremental.Node, from *source, b *binding) boo
 	a := p.mesh.Services.Attach(c, from.key.Namespace, b.Parent.Name, b.Ref)
 	b.Rejected, b.Ports, b.Addresses, b.Scopes = a.Rejected, a.Ports, a.Addresses, []scope.Scope{scope.Mesh()}
 	*b.Compiled = from.compile(c, p, b, key.Parent{Kind: object.Service, Name: key.Name{Namespace: b.Parent.Namespace}})
-	b.Compiled.Set = b.Compiled.OnService()
+	b.Compiled.Set = p.config.Policies.ApplyOnService(c, from.key, onlyServices(from.key.Namespace, from.spec.Parents), b.Compiled.OnService())
 	return true
 }
 

@@ -18,6 +18,7 @@ type schema struct {
 	group          fieldSet // see [Kind.Group]
 	beforeRedirect fieldSet // see [Kind.BeforeRedirect]
 	essential      fieldSet // see [object.Descriptor.Essential]
+	onService      fieldSet // see [Kind.ServiceRouteSetting]
 	failClosed     bool
 }
 
@@ -51,6 +52,9 @@ func newSchema(k Kind) schema {
 		}
 		if slices.Contains(k.Essential, name) {
 			s.essential |= 1 << len(s.fields)
+		}
+		if name == k.ServiceRouteSetting {
+			s.onService = 1 << len(s.fields)
 		}
 		s.fields = append(s.fields, specField{name, f.Index})
 	}

@@ -46,6 +46,11 @@ type Kind struct {
 	// PortPolicy returns the record that agents get for each targeted Service port.
 	PortPolicy func(object.Object) *meshv1.PortPolicy
 
+	// ServiceRouteSetting is the JSON name of the one setting that also applies to routes on Services, if there is one.
+	// ServiceRouteAction translates it.
+	ServiceRouteSetting string
+	ServiceRouteAction  func(object.Object) httprule.Action
+
 	// Cumulative means that a request must pass the setting of a binding policy and the same setting of another.
 	// Otherwise only the binding value applies.
 	Cumulative bool

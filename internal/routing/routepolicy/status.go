@@ -25,6 +25,7 @@ type Location struct {
 	Problem  condition.Problem // why no policy can apply to the target
 	Layer4   []string          // the target's TLS, TCP and UDP listeners, to which no policy applies
 	TCPPorts []string          // the ports of a Service that the mesh does not parse as HTTP
+	InMesh   ServiceRoute
 }
 
 // Evaluate returns the input for a policy's status. A target that has a problem and no Gateway is its own
@@ -37,10 +38,11 @@ func (p *Policies) Evaluate(c *incremental.Node, k object.Key, o object.Object, 
 		if len(found.Gateways) == 0 && !found.Problem.IsZero() {
 			out.Unattached = append(out.Unattached, policy.Unattached{Target: t, Problem: found.Problem.At("%s", targetPath(i))})
 		}
+		p.evaluateOnServices(c, &out, k, i, found.InMesh)
 		problem := cmp.Or(found.Problem, p.conflict(c, k, t)).At("%s", targetPath(i))
 		if t.Object.Kind == object.Service && found.Problem.IsZero() && kind.DirectSettings != nil {
 			problem = problem.And(directProblem(p.compileDirect(c, usage{Policy: k}, t)))
-			out.Services = append(out.Services, policy.ServiceVerdict{Target: t, Rejected: problem})
+			out.AddService(policy.ServiceVerdict{Target: t, Rejected: problem})
 			if fields := kind.NeedsHTTP(o); problem.IsZero() && len(fields) > 0 && len(found.TCPPorts) > 0 {
 				out.Gaps = append(out.Gaps, unparsed(t, fields, found.TCPPorts))
 			}

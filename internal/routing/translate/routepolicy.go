@@ -66,11 +66,17 @@ func (tr *translator) locate(c *incremental.Node, t policy.Target) routepolicy.L
 	}
 	found, _ := tr.routes.PolicyTarget(c, t.Object)
 	out := routepolicy.Location{Gateways: found.Gateways}
-	switch {
-	case found.MeshOnly:
-		out.Problem = condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s is attached only to Services, and the policy applies only on Gateways", policy.Target{Object: t.Object})
-	case len(found.Gateways) > 0 && t.Section != "" && !slices.Contains(found.Rules, t.Section):
-		out.Problem = missingSection(t, "rule")
+	out.InMesh = routepolicy.ServiceRoute{Parents: found.Services, Retries: slices.Contains(found.Retrying, t.Section)}
+	if found.MeshOnly {
+		out.InMesh.MeshOnly = condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s is attached only to Services, and the policy applies only on Gateways", policy.Target{Object: t.Object})
+	}
+	if t.Section == "" || slices.Contains(found.Rules, t.Section) {
+		return out
+	}
+	missing := missingSection(t, "rule")
+	out.InMesh.Missing = missing
+	if len(found.Gateways) > 0 {
+		out.Problem = missing
 	}
 	return out
 }

@@ -113,6 +113,47 @@ func TestHTTPRoutesSteerTrafficBetweenPods(t *testing.T) {
 	}
 }
 
+func TestRetryNonIdempotentRepeatsADroppedRequest(t *testing.T) {
+	t.Parallel()
+	const policy = `
+---
+kind: TrafficPolicy
+metadata: {namespace: shop, name: repeat}
+spec:
+  targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: producer}]
+  retryNonIdempotent: true`
+	r := newRig(t, plan.Config{})
+	from := r.pod("web", "front")
+	cart, v1, v2 := r.service("cart", isTCP), r.service("v1", isHTTP), r.service("v2", isTCP)
+	// Without codes, only the lost connection can cause a retry.
+	replacer := strings.NewReplacer("$CART", cart.GetClusterIps()[0], "$V1", v1.GetClusterIps()[0], "codes: [503], ", "")
+	r.translate(replacer.Replace(routeManifests) + policy)
+
+	for _, to := range []*pod{r.pod("shop", "meshed"), r.plainPod("shop", "plain")} {
+		server := to.serve(t, echoPort)
+		r.setEndpoints(v2, to.endpoint(echoPort))
+		r.sync()
+		for name, c := range map[string]struct {
+			h2                       bool
+			path, contentType, drops string
+			status, copies           int
+		}{
+			"HTTP/1.1":           {false, "/again", "text/plain", "1", http.StatusOK, 2},
+			"HTTP/2":             {true, "/again", "text/plain", "1", http.StatusOK, 2},
+			"gRPC":               {true, "/again", "application/grpc", "1", http.StatusOK, 2},
+			"no attempt left":    {false, "/again", "text/plain", "2", http.StatusServiceUnavailable, 2},
+			"rule without retry": {false, "/new", "text/plain", "1", http.StatusServiceUnavailable, 1},
+		} {
+			caller := from.client(t, c.h2)
+			caller.reaches(cart.address+"/new", to.name)
+			caller.expect(c.status, http.MethodPost, cart.address+c.path, "x", "content-type", c.contentType, "echo-id", name, "echo-drop", c.drops)
+			if got := len(server.Requests(name)); got != c.copies {
+				t.Errorf("%s: pod %s received %d copies, want %d", name, to.name, got, c.copies)
+			}
+		}
+	}
+}
+
 func TestOnlyRoutesWithACORSFilterAddItsHeaders(t *testing.T) {
 	t.Parallel()
 	bothModes(t, func(t *testing.T, r *rig) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	trafficv1 "aether.io/aether/api/config/v1/traffic"
@@ -11,14 +12,19 @@ import (
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/routepolicy"
 )
 
-// This file holds the settings for layer 4 routes and for Services in the mesh.
+// This file holds the settings for layer 4 routes and for Services and their routes in the mesh.
 
 func directSettings() map[object.Kind][]string {
 	layer4 := []string{"loadBalancer", "circuitBreaker", "proxyProtocol"}
 	return map[object.Kind][]string{"TCPRoute": layer4, "TLSRoute": layer4, object.Service: {"loadBalancer", "circuitBreaker"}}
+}
+
+func serviceRouteAction(o object.Object) httprule.Action {
+	return httprule.Action{RetryNonIdempotent: ptr.Deref(specOf(o).RetryNonIdempotent, false)}
 }
 
 func needsHTTP(o object.Object) (fields []string) {

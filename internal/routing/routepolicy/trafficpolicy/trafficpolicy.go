@@ -39,6 +39,9 @@ func Kind() routepolicy.Kind {
 		DirectSettings: directSettings(),
 		NeedsHTTP:      needsHTTP,
 		PortPolicy:     portPolicy,
+
+		ServiceRouteSetting: "retryNonIdempotent",
+		ServiceRouteAction:  serviceRouteAction,
 	}
 }
 
