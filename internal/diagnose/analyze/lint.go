@@ -62,6 +62,7 @@ func (a *analysis) lint() {
 	a.lintOutsideServices()
 	if !a.c.Partial[object.Gateway] { // Routes can share an assumed listener without sharing a real one.
 		a.shadows()
+		a.lintSharedHosts()
 	}
 }
 

@@ -107,6 +107,7 @@ type Routes struct {
 	layer4    *layer4Parents
 	ingresses ingressParents
 	services  parentKind // nil if the mesh is disabled
+	shared    *sharedHosts
 	compiled  *incremental.Collection[object.Key, route]
 	admitted  *incremental.Collection[object.Key, route]
 }
@@ -163,6 +164,7 @@ func New(s *incremental.Graph, c Config) *Routes {
 		r.services = newServiceParents(s, r)
 	}
 	r.admitted = incremental.NewCollection(s, r.admit)
+	r.shared = newSharedHosts(s, r)
 	for _, k := range c.Kinds {
 		c.Entries.RootByKey(k.Kind, r.compiled, r.admitted)
 	}
@@ -235,6 +237,7 @@ func (r *Routes) admit(c *incremental.Node, k object.Key) route {
 			r.layer4.yield(c, k, b)
 		}
 		parents.publish(c, k, b)
+		r.shared.register(c, k, b)
 	}
 	return out
 }

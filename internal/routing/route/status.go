@@ -43,16 +43,21 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 		b := &admitted.Parents[i]
 		own := b.rules()
 		unreachable := r.unreachable(c, b, &own)
+		unprotected := r.shared.warning(c, k, b)
 		value.Parents = append(value.Parents, gatewayv1.RouteParentStatus{
 			ParentRef:      *b.Ref,
 			ControllerName: gatewayv1.GatewayController(r.config.ControllerName),
-			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(&own, unreachable)...),
+			Conditions:     condition.WithGeneration(admitted.Generation, b.conditions(&own, unreachable, unprotected)...),
 		})
 		if required := r.parentKind(b).requiredResources(c, b); len(required) > 0 {
 			s.Requirements = append(s.Requirements, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: resource.SortNames(required)})
 		}
 		if !own.Refs.IsZero() || !unreachable.IsZero() {
 			s.Causes = r.appendBackendCauses(c, s.Causes, k, o, b)
+		}
+		remark := report.Cause{Path: unprotected.Field, Type: report.NoEffect, Problem: unprotected}
+		if !unprotected.IsZero() && !slices.Contains(s.Causes, remark) {
+			s.Causes = append(s.Causes, remark)
 		}
 		for _, w := range own.Warnings {
 			cause := report.Cause{Path: w.Field, Type: condition.Effective, Problem: w}
@@ -64,10 +69,13 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 	return s, true
 }
 
-func (b *binding) conditions(own *rules, unreachable condition.Problem) []metav1.Condition {
+func (b *binding) conditions(own *rules, unreachable, unprotected condition.Problem) []metav1.Condition {
 	attached := "the route is attached"
 	if len(b.Isolated) > 0 { // the other listener is not named: it may belong to another tenant
 		attached += "; a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
+	}
+	if !unprotected.IsZero() {
+		attached += "; warning: " + unprotected.Message
 	}
 	list := []metav1.Condition{
 		condition.TrueUnless(b.Rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, attached),

@@ -13,6 +13,9 @@ const (
 	PolicyOverridden  ID = "AET3306"
 )
 
+// PoliciesDiffer is the code for an HTTPRoute and a GRPCRoute with one hostname and different access checks.
+const PoliciesDiffer ID = "AET3307"
+
 // LimitNotShared is the code for a shared rate limit that may count per proxy.
 const LimitNotShared ID = "AET3370"
 
@@ -51,6 +54,11 @@ func routePolicies() []Code {
 			ID: PolicyOverridden, Severity: Warning, Title: "a binding policy overrides a setting or an exemption",
 			Meaning: "No other policy can replace or lift the settings of a policy with binding: true. This policy's other settings still apply.",
 			Fix:     "Remove the setting or the exemption, or ask the owner of the binding policy to change it.",
+		},
+		{
+			ID: PoliciesDiffer, Severity: Warning, Title: "an HTTPRoute and a GRPCRoute share a hostname, but not their access checks",
+			Meaning: "Both routes are served, and a request passes only the policies of the route that it matches. This route lacks an AuthPolicy or an enforcing InspectionPolicy of the other, so any requests that it takes from that route skip those checks. Paths and backends are not compared. Releases up to 0.3 reject the newer route with HostnameConflict.",
+			Fix:     "Add this route to the policy's targetRefs, attach the policy to the listener, or use separate hostnames. If the difference is intended, pass --ignore AET3307.",
 		},
 		{
 			ID: LimitNotShared, Severity: Info, Title: "a shared rate limit may count per proxy",
