@@ -24,7 +24,7 @@ func trafficSettings() []Code {
 		},
 		{
 			ID: TrafficSettingUnused, Severity: Warning, Title: "a setting of a TrafficPolicy applies to none of its targets",
-			Meaning: "The setting is for another kind of route or port, or another setting takes all its requests.",
+			Meaning: "The setting is for another kind of route or port, it extends a retry that the route lacks, or another setting takes all its requests.",
 			Fix:     "Remove the setting, or move it to a policy with other targets.",
 		},
 		{
