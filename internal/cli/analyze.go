@@ -104,8 +104,8 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 		},
 	}
 	s := cmd.Flags()
-	s.BoolVarP(&a.all, "all", "A", false, "analyze all namespaces of a cluster instead of files")
-	s.StringVarP(&a.c.Namespace, "namespace", "n", "", "report only on this namespace of the files, or of a cluster if there are no files")
+	namespaceFlag(cmd, &a.c.Namespace, "report only on this namespace of the files, or of a cluster if there are no files")
+	wholeClusterFlags(cmd, &a.all, "analyze all namespaces of a cluster instead of files")
 	s.StringVar(&a.at.Kubeconfig, "kubeconfig", "", "with -A or -n: path to the kubeconfig file (default: same as kubectl)")
 	s.StringVar(&a.at.Context, "context", "", "with -A or -n: kubeconfig context to use (default: the current context)")
 	s.BoolVar(&a.c.Complete, "complete", false, "treat the manifests as complete, so that a reference to a missing object is an error")
@@ -123,7 +123,6 @@ Exit status: 1 if a finding is at or above --fail-on, 2 if the analysis could no
 	s.StringVar(&a.failOn, "fail-on", string(code.Error), "lowest severity that causes exit status 1: error, warning, info or never")
 	s.StringSliceVar(&a.ignore, "ignore", nil, "finding codes to leave out of the report")
 	outputFlag(cmd, &a.output, ", a list of findings")
-	cmd.MarkFlagsMutuallyExclusive("all", "namespace")
 	for _, only := range fileFlags {
 		cmd.MarkFlagsMutuallyExclusive("all", only)
 	}

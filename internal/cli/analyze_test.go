@@ -30,6 +30,7 @@ func TestCheckIsAnAliasOnlyWithFilesOrAll(t *testing.T) {
 		"check deploy/ -o json":    "analyze deploy/ -o json",
 		"check --fail-on info -":   "analyze --fail-on info -",
 		"check -A --context check": "analyze -A --context check",
+		"check --all-namespaces":   "analyze --all-namespaces",
 		"check":                    "check",
 		"check -o json":            "check -o json",
 		"check --pre --mesh":       "check --pre --mesh",

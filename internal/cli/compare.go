@@ -61,8 +61,8 @@ func compareCommand() *cobra.Command {
 		RunE:        o.run,
 	}
 	s := cmd.Flags()
-	s.BoolVarP(&o.all, "all", "A", false, "read all namespaces of a cluster instead of files")
-	s.StringVarP(&o.selection.Namespace, "namespace", "n", "", "use only the objects of this namespace; without files, read a cluster")
+	namespaceFlag(cmd, &o.selection.Namespace, "use only the objects of this namespace; without files, read a cluster")
+	wholeClusterFlags(cmd, &o.all, "read all namespaces of a cluster instead of files")
 	s.StringVar(&o.selection.IngressClass, "ingress-class", "", "use only the Ingresses that name this class, and no routes")
 	s.StringSliceVar(&o.selection.Hosts, "host", nil, "hosts to request, as names or wildcards (default: all)")
 	s.StringVar(&o.selection.Scheme, "scheme", "", "request only http or https (default: both)")
@@ -77,7 +77,6 @@ func compareCommand() *cobra.Command {
 	s.StringVar(&o.source.at.Context, "context", "", "without files: kubeconfig context to use (default: the current context)")
 	s.StringVar(&o.source.c.ReleaseNamespace, "release-namespace", remote.DefaultNamespace, "namespace that Aether is installed in")
 	outputFlag(cmd, &o.output, "")
-	cmd.MarkFlagsMutuallyExclusive("all", "namespace")
 	return cmd
 }
 

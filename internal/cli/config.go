@@ -25,6 +25,8 @@ func configCommand(env Environment) *cobra.Command {
 func configGetCommand(env Environment) *cobra.Command {
 	t := target{env: env}
 	var effective bool
+	var namespace string
+	var all *bool
 	cmd := &cobra.Command{
 		Use:   "get [NAMESPACE]",
 		Short: "Show mesh configuration values and where each one comes from",
@@ -52,6 +54,10 @@ See "aetherctl status --help" for how the instance or cluster is selected.`,
 			return instance.CheckNamespace(args[0])
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			selected, err := selectedNamespace(args, namespace, *all)
+			if err != nil {
+				return err
+			}
 			asYAML := t.output == "yaml"
 			if !asYAML && checkOutput(t.output) != nil {
 				return fmt.Errorf("unsupported output format %q: use -o json or -o yaml, or omit -o for text", t.output)
@@ -69,8 +75,8 @@ See "aetherctl status --help" for how the instance or cluster is selected.`,
 				return i.Explain(err)
 			}
 			namespaces := live.Namespaces()
-			if len(args) == 1 {
-				namespaces = args
+			if selected != "" {
+				namespaces = []string{selected}
 			}
 			values := live.Values(namespaces, effective)
 			switch {
@@ -87,9 +93,25 @@ See "aetherctl status --help" for how the instance or cluster is selected.`,
 		},
 	}
 	t.flags(cmd)
+	all = namespaceFlags(cmd, &namespace, "same as the argument NAMESPACE", "show all namespaces, even with -n")
 	cmd.Flags().Lookup("output").Usage = "output format: json or yaml"
 	cmd.Flags().BoolVar(&effective, "effective", false, "show the effective value of every field, including inherited values and defaults")
 	return cmd
+}
+
+// selectedNamespace returns the namespace in the argument of "config get" or in -n, or "" for all.
+func selectedNamespace(args []string, flag string, all bool) (string, error) {
+	switch {
+	case len(args) == 0 && flag == "":
+		return "", nil
+	case len(args) == 0:
+		return flag, instance.CheckNamespace(flag)
+	case all:
+		return "", fmt.Errorf("the namespace %s conflicts with -A", args[0])
+	case flag != "" && flag != args[0]:
+		return "", fmt.Errorf("the namespace %s conflicts with -n %s", args[0], flag)
+	}
+	return args[0], nil
 }
 
 func printMeshValues(w io.Writer, l *instance.MeshConfig, namespaces []string, values []instance.MeshValue) error {

@@ -19,6 +19,7 @@ import (
 
 func configDiffCommand(env Environment) *cobra.Command {
 	t := target{env: env}
+	var namespace string
 	cmd := &cobra.Command{
 		Use:   "diff FILE|DIR|-...",
 		Short: "Preview the effect of MeshConfig files and list the affected proxies",
@@ -35,7 +36,7 @@ Exit status: 0 if nothing would change, 1 if there are differences, 2 if the com
 		Annotations: map[string]string{errorStatusAnnotation: "2"},
 		Args:        cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			given, err := readMeshConfigs(cmd, args)
+			given, err := readMeshConfigs(cmd, args, namespace)
 			if err != nil {
 				return err
 			}
@@ -60,16 +61,21 @@ Exit status: 0 if nothing would change, 1 if there are differences, 2 if the com
 		},
 	}
 	t.flags(cmd)
+	namespaceFlag(cmd, &namespace, "namespace of the manifests without one (default: default)")
 	return cmd
 }
 
 // readMeshConfigs returns the MeshConfigs in the named files, by namespace. It prints warnings to
 // stderr and returns an error if a MeshConfig is invalid.
-func readMeshConfigs(cmd *cobra.Command, names []string) (map[string]*configv1.MeshConfig, error) {
+func readMeshConfigs(cmd *cobra.Command, names []string, defaultNamespace string) (map[string]*configv1.MeshConfig, error) {
+	if err := instance.CheckNamespace(defaultNamespace); err != nil && defaultNamespace != "" {
+		return nil, fmt.Errorf("-n: %w", err)
+	}
 	reader, err := loader.New(cmd.InOrStdin())
 	if err != nil {
 		return nil, err
 	}
+	reader.Namespace = defaultNamespace
 	documents, err := reader.Read(cmd.Context(), names)
 	if err != nil {
 		return nil, err

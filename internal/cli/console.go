@@ -46,7 +46,8 @@ The command selects a standalone instance or a cluster like "aetherctl status".`
 		},
 	}
 	o.at.selectFlags(cmd)
-	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace to read if you may not list objects in all namespaces (default: that of the kubeconfig context)")
+	namespaceFlags(cmd, &o.namespace, "namespace to read if you may not list objects in all namespaces (default: that of the kubeconfig context)",
+		"ignore -n; the console shows all namespaces that you may list")
 	cmd.Flags().Uint16Var(&o.port, "port", 0, "port to listen on (default: a free one)")
 	cmd.Flags().BoolVar(&o.noBrowser, "no-browser", false, "only print the address")
 	return cmd

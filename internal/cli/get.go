@@ -85,7 +85,7 @@ the controller, which needs permission to create pods/portforward in the release
 type getOptions struct {
 	target
 	namespace string
-	all       bool
+	all       *bool
 }
 
 func getCommand(env Environment) *cobra.Command {
@@ -110,14 +110,14 @@ func getCommand(env Environment) *cobra.Command {
 		RunE:      func(cmd *cobra.Command, args []string) error { return o.run(cmd, parseTopic(args[0])) },
 	}
 	o.flags(cmd)
-	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "workloads: namespace to list (default: that of the kubeconfig context)")
-	cmd.Flags().BoolVarP(&o.all, "all-namespaces", "A", false, "workloads: list all namespaces")
-	cmd.MarkFlagsMutuallyExclusive("namespace", "all-namespaces")
+	o.all = namespaceFlags(cmd, &o.namespace, "workloads: namespace to list (default: that of the kubeconfig context)",
+		"workloads: list all namespaces")
+	cmd.MarkFlagsMutuallyExclusive("namespace", allNamespaces)
 	return cmd
 }
 
 func (o *getOptions) run(cmd *cobra.Command, what string) error {
-	if what != "workloads" && (o.all || o.namespace != "") {
+	if what != "workloads" && (*o.all || o.namespace != "") {
 		return errors.New("-n and -A apply only to workloads; to select an installation, use --release-namespace")
 	}
 	if err := instance.CheckNamespace(o.namespace); err != nil && o.namespace != "" {
@@ -186,7 +186,7 @@ func (o *getOptions) workloads(ctx context.Context, i *instance.Instance, stderr
 	if i.Cluster == nil {
 		return listing{}, errors.New("standalone mode has no mesh: select a cluster with --context or --kubeconfig")
 	}
-	if o.namespace == "" && !o.all {
+	if o.namespace == "" && !*o.all {
 		namespace, _, err := o.ClientConfig().Namespace()
 		if err != nil {
 			return listing{}, fmt.Errorf("kubeconfig: %w", err)

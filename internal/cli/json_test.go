@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"aether.io/aether/internal/cli/check"
+	"aether.io/aether/internal/cli/enddrain"
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/policyaudit"
@@ -76,6 +77,9 @@ func outputs() map[string]any {
 			},
 			{Name: "webhook", Result: check.Skipped, Reason: check.DependencyFailed, DependsOn: "rbac", Message: "m"},
 		}},
+		"envoy-fetch":     fetchOutput{Version: "1.40.0", Path: "/cache/envoy"},
+		"mesh-dns":        dnsOutput{State: "Missing", Rule: "r", Location: "l", Advice: "a"},
+		"mesh-end-drain":  []enddrain.Pod{{Node: "node", Name: "old", Remaining: "1m0s", Successor: "new"}},
 		"compare-dry-run": compare.Plan{Requests: []compare.Request{request}, Gaps: gaps},
 		"compare": compare.Report{Summary: compare.Summary{Different: 1, Unknown: 1}, Interrupted: true, Gaps: gaps, Results: []compare.Result{{
 			Request: request, Verdict: compare.Different, Message: "m", Varying: []string{"header x-span"}, Denied: true,

@@ -55,6 +55,7 @@ Exit status: 0 if the rule is present or was added, 1 if it is missing, 2 if the
 		RunE:        func(cmd *cobra.Command, _ []string) error { return o.run(cmd.Context(), cmd.OutOrStdout()) },
 	}
 	o.at.clusterFlags(cmd, "")
+	outputFlag(cmd, &o.at.output, "")
 	s := cmd.Flags()
 	s.BoolVar(&o.apply, "apply", false, "add the rule if it is missing")
 	s.StringVar(&o.c.MeshDomain, "mesh-domain", "", "domain of mesh hostnames (default: the installation's meshDomain)")
@@ -63,6 +64,9 @@ Exit status: 0 if the rule is present or was added, 1 if it is missing, 2 if the
 }
 
 func (o *dnsOptions) run(ctx context.Context, out io.Writer) error {
+	if err := checkOutput(o.at.output); err != nil {
+		return err
+	}
 	if err := o.complete(ctx); err != nil {
 		return err
 	}
@@ -83,7 +87,30 @@ func (o *dnsOptions) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return printDNS(out, r)
+	if o.at.output == "json" {
+		err = printJSON(out, newDNSOutput(r))
+	} else {
+		err = printDNS(out, r)
+	}
+	missing := r.State == dns.Missing || r.State == dns.Unsupported
+	if err == nil && missing {
+		return checkError{errors.New("the DNS rule is missing")}
+	}
+	return err
+}
+
+// dnsOutput is the JSON output of "mesh dns". See [dns.Result].
+type dnsOutput struct {
+	State    string `json:"state"`
+	Rule     string `json:"rule"`
+	Location string `json:"location,omitempty"`
+	Advice   string `json:"advice,omitempty"`
+	Reloads  bool   `json:"reloads"`
+}
+
+func newDNSOutput(r dns.Result) dnsOutput {
+	states := map[dns.State]string{dns.Missing: "Missing", dns.Present: "Present", dns.Added: "Added", dns.Unsupported: "Unsupported"}
+	return dnsOutput{State: states[r.State], Rule: r.Rule, Location: r.Location, Advice: r.Advice, Reloads: r.Reloads}
 }
 
 // complete reads the mesh domain from the installation unless a flag sets it, and validates both
@@ -131,7 +158,7 @@ func printDNS(out io.Writer, r dns.Result) error {
 		return err
 	default:
 		advice := cmp.Or(r.Advice, "Pass --apply to add it to "+r.Location+".")
-		fmt.Fprintf(out, "Mesh hostnames need this CoreDNS rule:\n\n  %s\n\n%s\n", r.Rule, printer.OneLine(advice))
-		return checkError{errors.New("the DNS rule is missing")}
+		_, err := fmt.Fprintf(out, "Mesh hostnames need this CoreDNS rule:\n\n  %s\n\n%s\n", r.Rule, printer.OneLine(advice))
+		return err
 	}
 }

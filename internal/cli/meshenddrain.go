@@ -48,10 +48,11 @@ func meshEndDrainCommand() *cobra.Command {
 			if cmd.Flags().Changed("node") && o.c.Node == "" {
 				return errors.New("--node is empty: name a node, or omit the flag to select all nodes")
 			}
-			return o.run(cmd.Context(), cmd.OutOrStdout())
+			return o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	o.at.clusterFlags(cmd, "")
+	outputFlag(cmd, &o.at.output, ", a list of the pods that were draining at the start")
 	s := cmd.Flags()
 	s.BoolVar(&o.c.Apply, "yes", false, "stop the pods; without this flag the command is a dry run")
 	s.StringVar(&o.c.Node, "node", "", "select only this node (default: all nodes)")
@@ -59,7 +60,10 @@ func meshEndDrainCommand() *cobra.Command {
 	return cmd
 }
 
-func (o *endDrainOptions) run(ctx context.Context, out io.Writer) error {
+func (o *endDrainOptions) run(ctx context.Context, out, stderr io.Writer) error {
+	if err := checkOutput(o.at.output); err != nil {
+		return err
+	}
 	if o.c.Timeout <= 0 {
 		return errors.New("--timeout must be positive")
 	}
@@ -77,5 +81,9 @@ func (o *endDrainOptions) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	o.c.Pods, o.c.Location, o.c.Out = core.Pods(installation.Namespace()), installation.Location(), out
+	if o.at.output == "json" {
+		o.c.Out = stderr
+		o.c.PrintPods = func(pods []enddrain.Pod) error { return printJSON(out, pods) }
+	}
 	return enddrain.Run(ctx, o.c)
 }

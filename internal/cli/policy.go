@@ -52,7 +52,8 @@ command also lists Services, other pods and ConfigMaps, to find the names of add
 		},
 	}
 	o.at.clusterFlags(cmd, "")
-	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace to watch (required)")
+	outputFlag(cmd, &o.at.output, ", a List without the comments, or yaml (default: yaml)")
+	namespaceFlag(cmd, &o.namespace, "namespace to watch (required)")
 	cmd.Flags().Var(&o.duration, "duration", "how long to watch, at least 1s")
 	return cmd
 }
@@ -66,6 +67,9 @@ func (o *suggestOptions) validate() error {
 	}
 	if time.Duration(o.duration) < time.Second {
 		return fmt.Errorf("--duration %s: must be at least 1s", &o.duration)
+	}
+	if o.at.output != "yaml" && checkOutput(o.at.output) != nil {
+		return fmt.Errorf("unsupported output format %q: use -o json or -o yaml", o.at.output)
 	}
 	return nil
 }
@@ -86,7 +90,12 @@ func (o *suggestOptions) run(ctx context.Context, out, messages io.Writer) error
 	if err != nil {
 		return err
 	}
-	if _, err := io.WriteString(out, text); err != nil {
+	if o.at.output == "json" {
+		err = printJSONList(out, text)
+	} else {
+		_, err = io.WriteString(out, text)
+	}
+	if err != nil {
 		return err
 	}
 	_, err = io.WriteString(messages, result.Summary())

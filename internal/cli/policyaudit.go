@@ -53,7 +53,8 @@ command could not run, otherwise 0.`,
 	o.at.clusterFlags(cmd, "")
 	outputFlag(cmd, &o.at.output, "")
 	s := cmd.Flags()
-	s.StringVarP(&o.query.Namespace, "namespace", "n", "", "namespace of the policies (default: all)")
+	namespaceFlags(cmd, &o.query.Namespace, "namespace of the policies (default: all)",
+		"audit all namespaces, even with -n")
 	s.Var((*duration)(&o.query.Since), "since", "omit the calls and gaps that ended longer ago than this, at least 10s")
 	s.StringVar(&o.failOn, "fail-on", "incomplete", "mildest result that causes exit status 1: warning, incomplete, denied or never")
 	return cmd

@@ -95,7 +95,8 @@ Problems affect the exit status only with --check.`,
 		},
 	}
 	t.flags(cmd)
-	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "show only objects in this namespace")
+	namespaceFlags(cmd, &namespace, "show only objects in this namespace",
+		"show all namespaces, even with -n")
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there are problems")
 	return cmd
 }

@@ -69,7 +69,7 @@ On a cluster you need permission to list pods and create pods/portforward.`,
 	}
 	o.at.flags(cmd)
 	s := cmd.Flags()
-	s.StringVarP(&o.namespace, "namespace", "n", "", "namespace of the route, Service or Gateway (default: default)")
+	namespaceFlag(cmd, &o.namespace, "namespace of the route, Service or Gateway (default: default)")
 	s.StringVar(&o.filter.Status, "status", "", "show only these results: codes such as 404, classes such as 5xx, 0 for no response, or failed; separated by commas")
 	s.IntVar(&o.limit, "limit", 0, "exit after this many requests (default: run until interrupted)")
 	return cmd

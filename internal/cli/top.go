@@ -76,6 +76,7 @@ On a cluster you need permission to list pods and create pods/portforward.`,
 	o.at.flags(cmd)
 	s := cmd.Flags()
 	s.StringSliceVarP(&o.filter.Namespaces, "namespace", "n", nil, "show only rows whose route, Gateway, caller or Service is in these namespaces (default: all)")
+	allNamespacesFlag(cmd, "show all namespaces, even with -n", func() { o.filter.Namespaces = nil })
 	s.Var(&o.interval, "interval", "time between refreshes, from 1s to 1m")
 	s.BoolVar(&o.once, "once", false, "measure for 10 s, or for the interval if that is longer, print the result and exit")
 	return cmd

@@ -24,6 +24,7 @@ type tracing struct {
 	gateway string
 	from    string
 	failOn  string
+	all     *bool
 	verbose bool
 	output  string
 }
@@ -46,7 +47,7 @@ controller's routing logic on the objects in the given files, which are loaded a
 
 Without files, the command reads the manifests of the standalone instance selected by --dir or
 --state-dir, or else of the one running on this machine. It reads a cluster if no instance is
-running, or if you pass --kubeconfig, --context, --release-namespace, --namespace, --from,
+running, or if you pass --kubeconfig, --context, --release-namespace, --namespace, -A, --from,
 --default-access or --annotation-prefix. If your RBAC permissions cover only one namespace, name it
 with -n. A note then says what could not be read.
 
@@ -90,7 +91,8 @@ includes a call that passes only because of audit mode.`,
 	s.StringVar(&t.client, "client-address", trace.DefaultClient, "IP address that the connection comes from")
 	s.StringVar(&t.gateway, "gateway", "", "Gateway that receives the request, as NAME or NAMESPACE/NAME (default: the only one that fits)")
 	s.StringVar(&t.from, "from", "", "caller in the mesh, as KIND/NAMESPACE/NAME, where KIND is pod, serviceaccount, deployment, statefulset, daemonset, replicaset or job (default: a client of a Gateway)")
-	s.StringVarP(&t.source.c.Namespace, "namespace", "n", "", "namespace to read if you may not read the whole cluster, or that of manifests without one (default on a cluster: the caller's)")
+	t.all = namespaceFlags(cmd, &t.source.c.Namespace, "namespace to read if you may not read the whole cluster, or that of manifests without one (default on a cluster: the caller's)",
+		"without files: read a cluster, and ignore -n")
 	s.StringVar(&t.failOn, "fail-on", "never", "verdict that causes exit status 1: denied, audited or never")
 	s.BoolVarP(&t.verbose, "verbose", "v", false, "list all candidates, not only the closest")
 	s.StringVar(&t.source.at.Dir, "dir", "", "without files: manifest directory of the running standalone instance to read")
@@ -180,7 +182,7 @@ func (t *tracing) read(cmd *cobra.Command, files []string) (*load.Input, error) 
 
 // clusterOnlyFlag returns the name of a given flag that has no meaning for a standalone instance, or "".
 func clusterOnlyFlag(cmd *cobra.Command) string {
-	for _, name := range []string{"kubeconfig", "context", "release-namespace", "namespace", "from", "default-access", "annotation-prefix"} {
+	for _, name := range []string{"kubeconfig", "context", "release-namespace", "namespace", allNamespaces, "from", "default-access", "annotation-prefix"} {
 		if cmd.Flags().Changed(name) {
 			return name
 		}
@@ -203,6 +205,8 @@ func (t *tracing) check(cmd *cobra.Command, files []string) error {
 		return fmt.Errorf("--dir and --state-dir select a standalone instance and cannot be combined with --%s", clusterOnlyFlag(cmd))
 	case len(files) > 0 && (changed("kubeconfig") || changed("context")):
 		return errors.New("--kubeconfig and --context select a cluster and cannot be combined with file arguments")
+	case len(files) > 0 && *t.all:
+		return errors.New("-A selects a cluster and cannot be combined with file arguments")
 	case len(files) == 0 && (changed("complete") || changed("standalone")):
 		return errors.New("--complete and --standalone apply only to files; add files or directories after the URL")
 	case changed("from") && slices.ContainsFunc([]string{"gateway", "port", "client-address", "standalone"}, changed):
@@ -216,5 +220,8 @@ func (t *tracing) check(cmd *cobra.Command, files []string) error {
 	if t.input.Client, err = netip.ParseAddr(t.client); err != nil {
 		return fmt.Errorf("invalid --client-address %q: use an IP address", t.client)
 	}
-	return errors.Join(t.source.checkNamespace(cmd), t.source.checkPrefix(), t.source.checkDefaultAccess(), checkOutput(t.output))
+	if !*t.all {
+		err = t.source.checkNamespace(cmd)
+	}
+	return errors.Join(err, t.source.checkPrefix(), t.source.checkDefaultAccess(), checkOutput(t.output))
 }

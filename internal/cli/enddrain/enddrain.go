@@ -3,6 +3,7 @@
 package enddrain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,6 +40,16 @@ type Config struct {
 	Apply    bool                    // false for a dry run
 	Timeout  time.Duration           // limits the wait for the pods
 	Out      io.Writer
+	// PrintPods replaces the table of draining pods, if it is set. It also receives an empty list.
+	PrintPods func([]Pod) error
+}
+
+// Pod is an agent pod that drains.
+type Pod struct {
+	Node      string `json:"node"`
+	Name      string `json:"name"`
+	Remaining string `json:"remaining"`           // a duration, such as 59m30s
+	Successor string `json:"successor,omitempty"` // the node's Ready agent pod
 }
 
 // Run prints the draining pods. With Config.Apply, it returns nil only if all of them have stopped.
@@ -53,12 +64,12 @@ func Run(ctx context.Context, c Config) error {
 		return fmt.Errorf("found no agent pods in %s: check --release-namespace and --context", c.Location)
 	}
 	nodes = slices.DeleteFunc(nodes, func(n agentpod.Node) bool { return len(n.Draining) == 0 })
+	if err := c.print(drainingPods(nodes)); err != nil {
+		return err
+	}
 	if len(nodes) == 0 {
 		fmt.Fprintln(c.Out, "No agent is draining.")
 		return nil
-	}
-	if err := c.print(nodes); err != nil {
-		return err
 	}
 	if !c.Apply {
 		fmt.Fprintln(c.Out, "Dry run: nothing was changed. Pass --yes to stop these pods, which cuts their connections.")
@@ -81,16 +92,31 @@ func (c Config) list(ctx context.Context) ([]agentpod.Node, error) {
 	return agentpod.ByNode(pods), nil
 }
 
-func (c Config) print(nodes []agentpod.Node) error {
-	t := printer.NewTable(c.Out, "NODE", "DRAINING", "REMAINING", "SUCCESSOR")
+func drainingPods(nodes []agentpod.Node) []Pod {
+	pods := []Pod{}
 	for _, n := range nodes {
-		successor := "none is Ready"
+		var successor string
 		if ready := n.Ready(); ready != nil {
 			successor = ready.Name
 		}
 		for _, p := range n.Draining {
-			printer.Row(t, n.Name, p.Name, max(time.Until(p.DeletionTimestamp.Time)-exitTime, 0).Round(time.Second).String(), successor)
+			remaining := max(time.Until(p.DeletionTimestamp.Time)-exitTime, 0).Round(time.Second)
+			pods = append(pods, Pod{Node: n.Name, Name: p.Name, Remaining: remaining.String(), Successor: successor})
 		}
+	}
+	return pods
+}
+
+func (c Config) print(pods []Pod) error {
+	if c.PrintPods != nil {
+		return c.PrintPods(pods)
+	}
+	if len(pods) == 0 {
+		return nil
+	}
+	t := printer.NewTable(c.Out, "NODE", "DRAINING", "REMAINING", "SUCCESSOR")
+	for _, p := range pods {
+		printer.Row(t, p.Node, p.Name, p.Remaining, cmp.Or(p.Successor, "none is Ready"))
 	}
 	return t.Flush()
 }
