@@ -22,7 +22,7 @@ const (
 func encode(name string, m wire.Message, origin []object.Key) (*resource.Resource, error) {
 	if err := m.ValidateAll(); err != nil {
 		kind := string(m.ProtoReflect().Descriptor().Name())
-		return nil, &InvalidError{Origin: origin, Field: kind + " " + name, Err: err}
+		return nil, &InvalidError{Origin: origin, Path: []string{kind + " " + name}, Err: err}
 	}
 	return resource.New(name, m, origin...)
 }

@@ -13,13 +13,16 @@ import (
 	"aether.io/aether/internal/envoy/wire"
 )
 
+// MirrorField starts the path of an error in the host of a mirror.
+const MirrorField = "mirror"
+
 // maxTimeout exceeds the longest Gateway API duration, which is four terms of 99999h.
 const maxTimeout = 400_000 * time.Hour
 
 // Validate returns a *check.InvalidError if Envoy would reject the route. The error has Route set and
 // no Origin. The caller can omit the invalid route and serve the others.
 func (r Route) Validate() error {
-	err := r.check()
+	err := r.ValidateFields()
 	if err == nil {
 		return nil
 	}
@@ -30,7 +33,8 @@ func (r Route) Validate() error {
 	return err
 }
 
-func (r Route) check() error {
+// ValidateFields is like [Route.Validate], but the error does not name the route.
+func (r Route) ValidateFields() error {
 	if err := check.Name(r.Name); err != nil {
 		return check.Within("name", err)
 	}
@@ -228,7 +232,7 @@ func (f Filters) check(p PathMatch) error {
 			return check.Within(fmt.Sprintf("mirror %q", m.Cluster), err)
 		}
 		if err := (Rewrite{Host: m.Host}).check(p); err != nil {
-			return check.Within("mirror", err)
+			return check.Within(MirrorField, err)
 		}
 		if m.PerMillion < 1 || m.PerMillion > Million {
 			return check.Invalid(fmt.Sprintf("mirror %q", m.Cluster), "%d per million is out of range: must be between 1 and 1000000", m.PerMillion)
