@@ -112,9 +112,9 @@ func (j validator) respond(r *request) (*admissionv1.AdmissionResponse, error) {
 		return nil, fmt.Errorf("%.64q without an object", r.Operation)
 	}
 	if spec := specOf(r.Object); len(spec) > maxSpec {
-		violations := []string{fmt.Sprintf("spec: has %d bytes, want %d at most", len(spec), maxSpec)}
+		violations := []meshconfig.Violation{{Field: "spec", Detail: fmt.Sprintf("has %d bytes, want %d at most", len(spec), maxSpec)}}
 		if r.Operation == admissionv1.Update && bytes.Equal(spec, specOf(r.OldObject)) {
-			return &admissionv1.AdmissionResponse{Allowed: true, Warnings: violations}, nil
+			return &admissionv1.AdmissionResponse{Allowed: true, Warnings: describe(violations)}, nil
 		}
 		return &admissionv1.AdmissionResponse{Result: denial(r.Name, violations)}, nil
 	}
@@ -128,7 +128,7 @@ func (j validator) respond(r *request) (*admissionv1.AdmissionResponse, error) {
 	case r.Operation == admissionv1.Update && sameSpec(r.Object, r.OldObject):
 		// The stored spec is already invalid. Denying the update would block even the removal of a
 		// label or finalizer.
-		return &admissionv1.AdmissionResponse{Allowed: true, Warnings: bounded(violations)}, nil
+		return &admissionv1.AdmissionResponse{Allowed: true, Warnings: bounded(describe(violations))}, nil
 	}
 	return &admissionv1.AdmissionResponse{Result: denial(r.Name, violations)}, nil
 }
@@ -171,15 +171,14 @@ func bounded(list []string) []string {
 }
 
 // denial builds a status that lists all violations in its message, with one cause per field.
-func denial(name string, violations []string) *metav1.Status {
+func denial(name string, violations []meshconfig.Violation) *metav1.Status {
 	s := &metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusUnprocessableEntity, Reason: metav1.StatusReasonInvalid,
-		Message: strings.Join(violations, "; "),
+		Message: strings.Join(describe(violations), "; "),
 		Details: &metav1.StatusDetails{Group: configv1.GroupVersion().Group, Kind: configv1.KindMeshConfig, Name: name},
 	}
-	for _, w := range violations {
-		field, message, _ := strings.Cut(w, ": ")
-		s.Details.Causes = append(s.Details.Causes, metav1.StatusCause{Type: metav1.CauseTypeFieldValueInvalid, Field: field, Message: message})
+	for _, v := range violations {
+		s.Details.Causes = append(s.Details.Causes, metav1.StatusCause{Type: metav1.CauseTypeFieldValueInvalid, Field: v.Field, Message: v.Detail})
 	}
 	return s
 }
@@ -204,4 +203,11 @@ func sameSpec(a, b []byte) bool {
 	}
 	var x, y any
 	return len(two) <= maxSpec && json.Unmarshal(one, &x) == nil && json.Unmarshal(two, &y) == nil && reflect.DeepEqual(x, y)
+}
+
+func describe(violations []meshconfig.Violation) (list []string) {
+	for _, v := range violations {
+		list = append(list, v.String())
+	}
+	return list
 }

@@ -47,18 +47,26 @@ func Load(data []byte) (*configv1.MeshConfig, error) {
 	case err != nil:
 		return nil, err
 	case nameProblem != "":
-		return nil, errors.New("read MeshConfig: " + nameProblem)
+		return nil, errors.New("read MeshConfig: metadata.name: " + nameProblem)
 	case len(fields) > 0:
 		return nil, &Invalid{Fields: fields}
 	}
 	return c, nil
 }
 
-// ValidateObject validates a MeshConfig in the JSON form that the API server sends. It returns one message per
-// invalid field, each starting with the field's path: metadata.name first, then the spec fields sorted
+// Violation is an invalid field of a MeshConfig.
+type Violation struct {
+	Field  string // path from the root of the object
+	Detail string
+}
+
+func (v Violation) String() string { return v.Field + ": " + v.Detail }
+
+// ValidateObject validates a MeshConfig in the JSON form that the API server sends. It returns one entry per
+// invalid field: metadata.name first, then the spec fields sorted
 // by path. c is nil if any field is invalid, and never includes metadata or status. An error means
 // that the input is not a MeshConfig.
-func ValidateObject(object []byte) (c *configv1.MeshConfig, problems []string, err error) {
+func ValidateObject(object []byte) (c *configv1.MeshConfig, problems []Violation, err error) {
 	in, nameProblem, err := decodeHeader(object)
 	if err != nil {
 		return nil, nil, err
@@ -69,10 +77,10 @@ func ValidateObject(object []byte) (c *configv1.MeshConfig, problems []string, e
 		c.Spec, c.UnknownFields, fields = decode(in.Spec)
 	}
 	if nameProblem != "" {
-		problems = append(problems, nameProblem)
+		problems = append(problems, Violation{"metadata.name", nameProblem})
 	}
 	for i := range fields {
-		problems = append(problems, fields[i].Error())
+		problems = append(problems, Violation{strings.TrimSuffix("spec."+fields[i].Path, "."), fields[i].Detail})
 	}
 	if len(problems) > 0 {
 		return nil, problems, nil
@@ -101,7 +109,7 @@ func decodeHeader(js []byte) (in document, nameProblem string, err error) {
 		return in, "", fmt.Errorf("read MeshConfig: want %s %s, got %.64q %.64q", want, configv1.KindMeshConfig, in.APIVersion, in.Kind)
 	}
 	if in.Metadata.Name != configv1.MeshConfigName {
-		nameProblem = fmt.Sprintf("metadata.name: want %q, got %.253q", configv1.MeshConfigName, in.Metadata.Name)
+		nameProblem = fmt.Sprintf("want %q, got %.253q", configv1.MeshConfigName, in.Metadata.Name)
 	}
 	return in, nameProblem, nil
 }

@@ -225,7 +225,11 @@ func TestAllInvalidFieldsAreReported(t *testing.T) {
 			if err != nil || (c == nil) != (len(tc.want) > 0) {
 				t.Errorf("got %v, %v", c, err)
 			}
-			if diff := cmp.Diff(tc.want, wrong); diff != "" {
+			var got []string
+			for _, v := range wrong {
+				got = append(got, v.String())
+			}
+			if diff := cmp.Diff(tc.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})

@@ -7,8 +7,9 @@ import (
 // IneffectiveField describes a spec field that is set but has no effect in its namespace, given the other current
 // settings.
 type IneffectiveField struct {
-	Path   string // dotted path below spec, such as proxy.traceSampleRate
-	Reason string // lower-case explanation that does not repeat the path
+	Path     string // dotted path below spec, such as proxy.traceSampleRate
+	Reason   string // lower-case explanation that does not repeat the path
+	BySystem bool   // the cause is a setting of the installation
 }
 
 func (i IneffectiveField) String() string { return "spec." + i.Path + " has no effect: " + i.Reason }
@@ -26,25 +27,30 @@ func NoEffect(sys System, spec *configv1.MeshConfigSpec, e Effective) []Ineffect
 	}
 	var out []IneffectiveField
 	if p.AccessLogSuccessSampleRate != nil && !e.AccessLogs.Value {
-		out = append(out, IneffectiveField{"proxy.accessLogSuccessSampleRate", "access logs are disabled by " + describeSource(e.AccessLogs.From)})
+		out = append(out, causedBy("proxy.accessLogSuccessSampleRate", "access logs are disabled", e.AccessLogs.From))
 	}
 	const noCollector = "there is no collector to send traces to (otel.endpoint)"
 	if p.TraceSampleRate != nil {
 		switch {
 		case !e.Tracing.Value:
-			out = append(out, IneffectiveField{"proxy.traceSampleRate", "tracing is disabled by " + describeSource(e.Tracing.From)})
+			out = append(out, causedBy("proxy.traceSampleRate", "tracing is disabled", e.Tracing.From))
 		case sys.OTelEndpoint == "":
-			out = append(out, IneffectiveField{"proxy.traceSampleRate", noCollector})
+			out = append(out, IneffectiveField{"proxy.traceSampleRate", noCollector, true})
 		}
 	}
 	switch {
 	case !p.GetTracingEnabled():
 	case sys.OTelEndpoint == "":
-		out = append(out, IneffectiveField{"proxy.tracingEnabled", noCollector})
+		out = append(out, IneffectiveField{"proxy.tracingEnabled", noCollector, true})
 	case e.TraceSampleRate.Value == 0:
-		out = append(out, IneffectiveField{"proxy.tracingEnabled", "the trace sample rate is set to 0 by " + describeSource(e.TraceSampleRate.From)})
+		out = append(out, causedBy("proxy.tracingEnabled", "the trace sample rate is set to 0", e.TraceSampleRate.From))
 	}
 	return out
+}
+
+// causedBy returns a field that has no effect because of a value from the given source.
+func causedBy(path, cause, from string) IneffectiveField {
+	return IneffectiveField{Path: path, Reason: cause + " by " + describeSource(from), BySystem: from == FromSystem}
 }
 
 // describeSource describes the source of a value, for use in a message.

@@ -32,25 +32,25 @@ func TestNoEffect(t *testing.T) {
 		"everything is in effect":                      {sys: exporting, release: "{}", ns: "{proxy: {accessLogsEnabled: true, accessLogSuccessSampleRate: 5, tracingEnabled: true, traceSampleRate: 0.5, emitStatsPod: true}}"},
 		"rates apply to inherited settings":            {sys: exporting, release: "{}", ns: "{proxy: {accessLogSuccessSampleRate: 5, traceSampleRate: 0.5}}"},
 		"disabling a feature is not reported":          {sys: off, release: "{}", ns: "{proxy: {accessLogsEnabled: false, tracingEnabled: false, emitStatsPod: false}}"},
-		"log rate with logs disabled by system config": {sys: off, release: "{}", ns: "{proxy: {accessLogSuccessSampleRate: 0}}", want: list{{logs, "access logs are disabled by system config"}}},
+		"log rate with logs disabled by system config": {sys: off, release: "{}", ns: "{proxy: {accessLogSuccessSampleRate: 0}}", want: list{{logs, "access logs are disabled by system config", true}}},
 		"rates with features disabled by the same object": {
 			sys: exporting, release: "{}", ns: "{proxy: {accessLogsEnabled: false, accessLogSuccessSampleRate: 5, tracingEnabled: false, traceSampleRate: 1}}",
-			want: list{{logs, "access logs are disabled by MeshConfig shop/default"}, {rate, "tracing is disabled by MeshConfig shop/default"}},
+			want: list{{logs, "access logs are disabled by MeshConfig shop/default", false}, {rate, "tracing is disabled by MeshConfig shop/default", false}},
 		},
 		"rates with features disabled in the release namespace": {
 			sys: exporting, release: "{proxy: {tracingEnabled: false, accessLogsEnabled: false}}", ns: "{proxy: {accessLogSuccessSampleRate: 5, traceSampleRate: 0}}",
-			want: list{{logs, "access logs are disabled by MeshConfig aether-system/default"}, {rate, "tracing is disabled by MeshConfig aether-system/default"}},
+			want: list{{logs, "access logs are disabled by MeshConfig aether-system/default", false}, {rate, "tracing is disabled by MeshConfig aether-system/default", false}},
 		},
 		"a namespace uses a rate from the release namespace": {
 			sys: collector, release: "{proxy: {traceSampleRate: 0.5}}", ns: "{proxy: {tracingEnabled: true}}",
-			forRelease: list{{rate, "tracing is disabled by system config"}},
+			forRelease: list{{rate, "tracing is disabled by system config", true}},
 		},
 		"trace rate 0 in the same object": {
-			sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0}}", want: list{{tracing, "the trace sample rate is set to 0 by MeshConfig shop/default"}},
+			sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0}}", want: list{{tracing, "the trace sample rate is set to 0 by MeshConfig shop/default", false}},
 		},
-		"trace rate 0 in system config":         {sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true}}", want: list{{tracing, "the trace sample rate is set to 0 by system config"}}},
-		"tracing without a collector":           {sys: off, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0.5}}", want: list{{rate, noCollector}, {tracing, noCollector}}},
-		"inherited tracing without a collector": {sys: meshconfig.System{OTelEnabled: true, TraceExport: true}, release: "{}", ns: "{proxy: {traceSampleRate: 0.5}}", want: list{{rate, noCollector}}},
+		"trace rate 0 in system config":         {sys: collector, release: "{}", ns: "{proxy: {tracingEnabled: true}}", want: list{{tracing, "the trace sample rate is set to 0 by system config", true}}},
+		"tracing without a collector":           {sys: off, release: "{}", ns: "{proxy: {tracingEnabled: true, traceSampleRate: 0.5}}", want: list{{rate, noCollector, true}, {tracing, noCollector, true}}},
+		"inherited tracing without a collector": {sys: meshconfig.System{OTelEnabled: true, TraceExport: true}, release: "{}", ns: "{proxy: {traceSampleRate: 0.5}}", want: list{{rate, noCollector, true}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			release, ns := load(t, "aether-system", tc.release), load(t, "shop", tc.ns)
