@@ -4,7 +4,6 @@ import (
 	"crypto/x509"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"aether.io/aether/internal/discovery/health"
@@ -15,30 +14,19 @@ import (
 // cert-manager renews the example's CA.
 const maxNotice = 28 * 24 * time.Hour
 
-const gatewayCertificate = "the Gateway certificate in Secret "
-
-// GatewaySecret returns namespace/name if the finding is about the expiry of a Gateway's Secret, and otherwise "".
-func (f Finding) GatewaySecret() string {
-	rest, found := strings.CutPrefix(f.Message, gatewayCertificate)
-	if !found {
-		return ""
-	}
-	name, _, _ := strings.Cut(rest, " ")
-	return name
-}
-
 func checkExpiry(f *facts, v *verdict) {
 	v.known(f.ca.err, f.admission.certificate.err, f.certificates.err)
 	checked := 0
-	check := func(c *x509.Certificate, name, fix string) {
+	check := func(c *x509.Certificate, name, fix string) *finding {
 		checked++
 		// Automatic renewal starts with a third of the lifetime left, so a fifth means that it is overdue.
 		switch left := c.NotAfter.Sub(f.now); {
 		case left <= 0:
-			v.fail("%s expired at %s", name, timestamp(c.NotAfter)).fix("%s", fix)
+			return v.fail("%s expired at %s", name, timestamp(c.NotAfter)).fix("%s", fix)
 		case left < min(maxNotice, c.NotAfter.Sub(c.NotBefore)/5):
-			v.warn("%s expires at %s", name, timestamp(c.NotAfter)).fix("%s", fix)
+			return v.warn("%s expires at %s", name, timestamp(c.NotAfter)).fix("%s", fix)
 		}
+		return nil
 	}
 	if a := f.ca.value; a != nil {
 		fix := `run "aetherctl ca rotate"`
@@ -56,7 +44,10 @@ func checkExpiry(f *facts, v *verdict) {
 		check(c, "the webhook certificate in "+f.qualified("Secret", f.webhookSecret), "delete the Secret and "+f.reapply())
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.certificates.value)) {
-		check(f.certificates.value[name], gatewayCertificate+name, "renew the certificate; proxies load it without a restart")
+		found := check(f.certificates.value[name], "the Gateway certificate in Secret "+name, "renew the certificate; proxies load it without a restart")
+		if found != nil {
+			found.gatewaySecret = name
+		}
 	}
 	svids := checkSVIDs(f, v)
 	v.ok("%s and %s are not close to expiry", plural.Count(checked, "certificate"), plural.Count(svids, "SVID"))

@@ -54,6 +54,8 @@ type Finding struct {
 	Objects []string `json:"objects,omitempty"` // all objects that share the problem, if it can affect several
 	Message string   `json:"message"`
 	Fix     string   `json:"fix"`
+	// GatewaySecret is namespace/name if the finding is about the expiry of a Gateway's Secret.
+	GatewaySecret string `json:"-"`
 }
 
 // Failures returns the names of the failed checks. The first is the likely root cause.

@@ -32,6 +32,8 @@ type finding struct {
 	message string
 	remedy  string
 	causes  []string // checks whose failure explains this finding
+
+	gatewaySecret string
 }
 
 func (v *verdict) ok(format string, args ...any) { v.summary = fmt.Sprintf(format, args...) }
@@ -154,7 +156,7 @@ func merge(findings []*finding) []*finding {
 
 func (f *finding) export() Finding {
 	slices.Sort(f.objects)
-	out := Finding{Result: f.result, Objects: slices.Compact(f.objects), Message: bounded(f.message), Fix: bounded(f.remedy)}
+	out := Finding{Result: f.result, Objects: slices.Compact(f.objects), Message: bounded(f.message), Fix: bounded(f.remedy), GatewaySecret: f.gatewaySecret}
 	if len(out.Objects) > 0 {
 		out.Message = some(out.Objects) + ": " + out.Message
 		out.Fix = forPod(out.Fix, path.Base(out.Objects[0]))

@@ -1,8 +1,6 @@
 package console
 
 import (
-	"strings"
-
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/cli/printer"
@@ -17,6 +15,10 @@ type condition struct {
 
 func conditionsOf(parts []printer.ConditionGroup) (list []condition) {
 	for _, part := range parts {
+		label := part.Part.String()
+		if part.Part.Kind == printer.AncestorPart {
+			label = part.Part.Name
+		}
 		for _, c := range part.Conditions {
 			t := bad
 			if printer.IsHealthy(c) {
@@ -24,7 +26,7 @@ func conditionsOf(parts []printer.ConditionGroup) (list []condition) {
 			} else if c.Status == metav1.ConditionUnknown {
 				t = neutral
 			}
-			list = append(list, condition{c, strings.TrimPrefix(part.Part, "for "), t})
+			list = append(list, condition{c, label, t})
 		}
 	}
 	return list

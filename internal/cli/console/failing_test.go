@@ -136,7 +136,8 @@ func TestAnAuditedCallShowsItsFailuresToo(t *testing.T) {
 
 func TestAnExpiredCertificateIsListedOnce(t *testing.T) {
 	checks := []check.Check{{Result: check.Failed, Findings: []check.Finding{
-		{Message: "the Gateway certificate in Secret shop/tls expired"}, {Message: "the Gateway certificate in Secret shop/tls-2 expired"},
+		{Message: "the Gateway certificate in Secret shop/tls expired", GatewaySecret: "shop/tls"},
+		{Message: "the Gateway certificate in Secret shop/tls-2 expired", GatewaySecret: "shop/tls-2"},
 	}}}
 	got := checkProblems(checks, []Problem{{Object: "Secret/shop/tls", Code: code.CertificateExpired}})
 	if len(got) != 1 || !strings.Contains(got[0].Message, "tls-2") {

@@ -42,7 +42,7 @@ func (in inventory) listener(l trace.ListenerInfo) listener {
 func (in inventory) whyNotServed(l trace.ListenerInfo) string {
 	for _, part := range in.statuses()[ownerOf(l)] {
 		switch c := meta.FindStatusCondition(part.Conditions, "Programmed"); {
-		case c == nil || part.Part != "listener "+l.Name:
+		case c == nil || part.Part != printer.Part{Kind: printer.ListenerPart, Name: l.Name}:
 		case printer.IsHealthy(*c):
 			return ""
 		default:

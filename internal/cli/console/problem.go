@@ -124,7 +124,7 @@ func (all catalog) problemsOf(findings []analyze.Finding) (list []Problem) {
 
 // problemOf converts an unhealthy condition.
 func (all catalog) problemOf(k object.Key, f printer.Fault) Problem {
-	p, kind := Problem{Object: k.String(), Message: strings.TrimPrefix(f.Part+": "+f.Message, ": ")}, k.Kind
+	p, kind := Problem{Object: k.String(), Message: strings.TrimPrefix(f.Subject()+": "+f.Message, ": ")}, k.Kind
 	if isRoute(kind) && kind != object.Ingress { // all route kinds share the codes of HTTPRoute
 		kind = object.HTTPRoute
 	}
@@ -132,7 +132,7 @@ func (all catalog) problemOf(k object.Key, f printer.Fault) Problem {
 		p.Warning, p.Title, p.Fix = true, "a change is not in effect yet", "If this lasts, check the proxies and agents that the object concerns."
 		return p
 	}
-	if strings.HasPrefix(f.Part, "listener ") && f.Type == "Programmed" { // the codes for this type describe the Gateway's own condition
+	if f.Part.Kind == printer.ListenerPart && f.Type == "Programmed" { // the codes for this type describe the Gateway's own condition
 		p.Title, p.Fix = "a listener is not served", "Remove the cause that the message names."
 		return p
 	}
@@ -169,7 +169,7 @@ func proxyProblems(proxies []fleet.Proxy) (list []Problem) {
 // that is among the known problems.
 func checkProblems(checks []check.Check, known []Problem) (list []Problem) {
 	isKnown := func(f check.Finding) bool {
-		secret := string(object.Secret) + "/" + f.GatewaySecret()
+		secret := string(object.Secret) + "/" + f.GatewaySecret
 		return slices.ContainsFunc(known, func(p Problem) bool { return p.Object == secret && (isExpiry(p) || p.Code == code.CertificateExpiring) })
 	}
 	for _, c := range checks {

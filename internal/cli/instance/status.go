@@ -83,13 +83,12 @@ func conditions(d inspect.StatusDocument) string {
 	}
 	var out []string
 	for _, p := range parts {
-		kind, name, _ := strings.Cut(p.Part, " ")
-		switch kind {
-		case "listener": // listener problems are printed after the table
-		case "":
+		switch p.Part.Kind {
+		case printer.ListenerPart: // listener problems are printed after the table
+		case printer.WholeObject:
 			out = append(out, printer.Conditions(p.Conditions))
 		default:
-			out = append(out, name+": "+printer.Conditions(p.Conditions))
+			out = append(out, p.Part.Name+": "+printer.Conditions(p.Conditions))
 		}
 	}
 	return strings.Join(out, "; ")

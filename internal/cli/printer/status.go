@@ -103,9 +103,29 @@ func Conditions(list []metav1.Condition) string {
 	return strings.Join(part, " ")
 }
 
+// PartKind says what a group of conditions describes.
+type PartKind string
+
+// Values of PartKind.
+const (
+	WholeObject  PartKind = ""
+	ListenerPart PartKind = "listener"
+	ParentPart   PartKind = "parent"
+	AncestorPart PartKind = "for"
+)
+
+// Part is a listener, parent or ancestor in a status. The zero value is the object itself.
+type Part struct {
+	Kind PartKind
+	Name string
+}
+
+// String returns a text such as "listener http" or "parent web/http", or "" for the object itself.
+func (p Part) String() string { return join(" ", string(p.Kind), p.Name) }
+
 // ConditionGroup holds the conditions of an object or of one of its listeners, parents or ancestors.
 type ConditionGroup struct {
-	Part       string // such as "listener http" or "parent web/http"; empty for the object itself
+	Part       Part
 	Conditions []metav1.Condition
 }
 
@@ -141,13 +161,13 @@ func Parts(d inspect.StatusDocument) ([]ConditionGroup, error) {
 		out = append(out, ConditionGroup{Conditions: s.Conditions})
 	}
 	for _, l := range s.Listeners {
-		out = append(out, ConditionGroup{"listener " + l.Name, l.Conditions})
+		out = append(out, ConditionGroup{Part{ListenerPart, l.Name}, l.Conditions})
 	}
 	for _, p := range s.Parents {
-		out = append(out, ConditionGroup{"parent " + name(p.ParentRef), p.Conditions})
+		out = append(out, ConditionGroup{Part{ParentPart, name(p.ParentRef)}, p.Conditions})
 	}
 	for _, a := range s.Ancestors {
-		out = append(out, ConditionGroup{"for " + name(a.AncestorRef), a.Conditions})
+		out = append(out, ConditionGroup{Part{AncestorPart, name(a.AncestorRef)}, a.Conditions})
 	}
 	return out, nil
 }
@@ -210,13 +230,22 @@ func Problems(d inspect.StatusDocument) []string {
 
 // Fault is an unhealthy condition.
 type Fault struct {
-	Part string // as in ConditionGroup
+	Part      Part
+	NotServed bool // the part is a listener that the fault disables
 	metav1.Condition
+}
+
+// Subject describes the part that has the fault.
+func (f Fault) Subject() string {
+	if f.NotServed {
+		return f.Part.String() + " is not served"
+	}
+	return f.Part.String()
 }
 
 // String formats the fault on one line.
 func (f Fault) String() string {
-	return join(": ", f.Part, f.Type+"="+string(f.Status)+" "+f.Reason+": "+f.Message)
+	return join(": ", f.Subject(), f.Type+"="+string(f.Status)+" "+f.Reason+": "+f.Message)
 }
 
 // Faults returns the conditions that [Problems] lists.
@@ -228,7 +257,7 @@ func Faults(parts []ConditionGroup) []Fault {
 	}
 	inListeners := map[string]bool{} // condition types that a listener reports in more detail than its Gateway
 	for _, p := range parts {
-		if strings.HasPrefix(p.Part, "listener ") {
+		if p.Part.Kind == ListenerPart {
 			for _, c := range bad(p) {
 				inListeners[c.Type] = true
 			}
@@ -237,20 +266,18 @@ func Faults(parts []ConditionGroup) []Fault {
 	var out []Fault
 	for _, p := range parts {
 		list := bad(p)
-		part := p.Part
 		isConsequence := func(c metav1.Condition) bool {
 			return c.Type == string(gatewayv1.ListenerConditionProgrammed) && c.Reason == string(gatewayv1.ListenerReasonInvalid) && len(list) > 1
 		}
-		if strings.HasPrefix(part, "listener ") && slices.ContainsFunc(list, isConsequence) {
-			part += " is not served"
-		}
+		notServed := p.Part.Kind == ListenerPart && slices.ContainsFunc(list, isConsequence)
 		seen := map[string]bool{}
 		for _, c := range list {
-			if isConsequence(c) || p.Part == "" && inListeners[c.Type] || seen[c.Reason+" "+c.Message] {
+			repeatsListener := p.Part.Kind == WholeObject && inListeners[c.Type]
+			if isConsequence(c) || repeatsListener || seen[c.Reason+" "+c.Message] {
 				continue
 			}
 			seen[c.Reason+" "+c.Message] = true
-			out = append(out, Fault{part, c})
+			out = append(out, Fault{p.Part, notServed, c})
 		}
 	}
 	return out

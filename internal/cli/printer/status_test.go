@@ -62,7 +62,7 @@ func TestProblemsOmitsRedundantConditions(t *testing.T) {
 
 func TestServiceParentsAreDistinguished(t *testing.T) {
 	parts, err := Parts(inspect.StatusDocument{Status: []byte(`{"parents":[{"parentRef":{"kind":"Gateway","name":"shop"}},{"parentRef":{"kind":"Service","name":"shop"}}]}`)})
-	if err != nil || parts[0].Part != "parent shop" || parts[1].Part != "parent Service/shop" {
+	if err != nil || parts[0].Part.String() != "parent shop" || parts[1].Part.String() != "parent Service/shop" {
 		t.Errorf("got %v, %v", parts, err)
 	}
 	if got := NoEffectReason("HTTPRoute/a/b", []string{"Service/a/shop"}); !strings.Contains(got, "mesh.enabled=true") {
