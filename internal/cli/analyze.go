@@ -210,14 +210,13 @@ func foldIgnoredKinds(list []analyze.Finding) []analyze.Finding {
 	var kinds []string
 	var others []analyze.Finding
 	for _, f := range list {
-		versionAndKind, unsupported := strings.CutSuffix(f.Message, " is not a supported kind")
-		if f.Code != code.IgnoredKind || !unsupported {
+		kind := f.UnsupportedKind.Kind
+		if kind == "" {
 			others = append(others, f)
 			continue
 		}
-		version, kind, _ := strings.Cut(versionAndKind, " ")
 		if _, ambiguous := routing.Describe(object.Kind(kind)); ambiguous { // such as the Gateway of Istio
-			kind += " of " + version
+			kind += " of " + f.UnsupportedKind.APIVersion
 		}
 		kinds = append(kinds, kind)
 	}

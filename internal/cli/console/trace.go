@@ -86,8 +86,11 @@ func (v *tracePage) show(r *trace.Result, err error) {
 	if errors.Is(err, trace.ErrAmbiguous) {
 		err = fmt.Errorf("%w; enter one as Gateway under More options", err)
 	}
+	if errors.Is(err, trace.ErrNoGateway) {
+		err = fmt.Errorf("%w; for a call in the mesh, enter a caller under More options", trace.ErrNoGateway)
+	}
 	if err != nil {
-		v.Error = strings.Replace(err.Error(), "add --from", "enter a caller under More options", 1)
+		v.Error = err.Error()
 		return
 	}
 	for i := range r.Outcomes { // the diagram shows only what the rule rewrites

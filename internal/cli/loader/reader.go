@@ -206,7 +206,7 @@ func (r *Reader) decode(ctx context.Context, doc *manifest.Document) analyze.Doc
 	for _, f := range found {
 		d.Problems = append(d.Problems, analyze.LoadProblem{
 			Path: f.Path, Message: f.Message, Unknown: f.Unknown, Experimental: f.Experimental, Pasted: f.Pasted, Empty: f.Empty,
-			Rejected: f.Severity == manifest.Refused, Ignored: f.Severity == manifest.Ignored,
+			Rejected: f.Severity == manifest.Refused, Ignored: f.Severity == manifest.Ignored, UnsupportedKind: f.UnsupportedKind,
 		})
 	}
 	return d

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"aether.io/aether/internal/cli/loader"
 	"aether.io/aether/internal/diagnose/analyze"
 )
@@ -101,7 +103,7 @@ func TestProblemsAreClassified(t *testing.T) {
 		text string
 		want analyze.LoadProblem
 	}{
-		"a kind that is not read":    {"apiVersion: apps/v1\nkind: Deployment\n", analyze.LoadProblem{Message: "apps/v1 Deployment is not a supported kind", Ignored: true}},
+		"a kind that is not read":    {"apiVersion: apps/v1\nkind: Deployment\n", analyze.LoadProblem{Message: "apps/v1 Deployment is not a supported kind", Ignored: true, UnsupportedKind: metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"}}},
 		"no kind":                    {"apiVersion: v1\n", analyze.LoadProblem{Path: "kind", Message: "is required", Rejected: true}},
 		"an unknown field, rejected": {"apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\nspek: {}\n", analyze.LoadProblem{Path: "spek", Message: "is not a known field; did you mean spec?", Rejected: true, Unknown: true}},
 		"an unknown field, accepted": {"apiVersion: config.aether.io/v1\nkind: MeshConfig\nmetadata: {name: default}\nspec: {proxi: {}}\n", analyze.LoadProblem{Path: "spec.proxi", Message: "is not a known field and has no effect; did you mean spec.proxy?", Unknown: true}},

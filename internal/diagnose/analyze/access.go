@@ -20,14 +20,14 @@ import (
 // policy has no effect. The result is false in that case, and for an invalid policy.
 func (a *analysis) lintPodPolicy(k object.Key, unprotected string) (podpolicy.Policy, bool) {
 	p := compilePodPolicy(a.documents[k], standInDomain)
-	if path, problem, invalid := strings.Cut(p.Problem, ": "); invalid {
-		a.report(k, code.AccessInvalid, path, "%s; %s", problem, invalidEffect(k.Kind, p))
+	if p.Problem != "" {
+		a.report(k, code.AccessInvalid, p.ProblemField, "%s; %s", p.ProblemDetail, invalidEffect(k.Kind, p))
 	}
 	switch {
 	case a.c.Mesh == MeshDisabled:
 		a.report(k, code.AccessNoEffect, "", "the mesh is not enabled, so the selected pods %s", unprotected)
 	case a.outsideMesh(k.Namespace):
-		a.report(k, code.AccessNoEffect, "", "namespace %s is not in the mesh, so the selected pods %s", k.Namespace, unprotected)
+		a.reportOutsideMesh(k, code.AccessNoEffect, "", "namespace %s is not in the mesh, so the selected pods %s", k.Namespace, unprotected)
 	default:
 		return p, p.Problem == ""
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/diagnose/failure"
@@ -23,6 +24,7 @@ import (
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/model/scope"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/key"
@@ -140,6 +142,8 @@ type LoadProblem struct {
 	Experimental bool // only the Gateway API's experimental channel has the field or value
 	Pasted       bool // a valid value has an invisible or typographic character
 	Empty        bool // a null or an empty list can widen access
+
+	UnsupportedKind metav1.TypeMeta // set if the document is ignored because of its kind
 }
 
 // Finding is one result of an analysis.
@@ -153,6 +157,15 @@ type Finding struct {
 	Message  string        `json:"message"`
 	Affects  []string      `json:"affects,omitempty"` // the served objects on which Object has no effect
 
+	// Key is the object that Object names. It is zero for a finding about a kind or the whole input.
+	Key object.Key `json:"-"`
+	// Ref is the backend that has the problem, or the Gateway of [code.IngressClassAssumed].
+	Ref object.Key `json:"-"`
+	// Fault and Effect are those of the [condition.Problem] behind the finding.
+	Fault  condition.Fault `json:"-"`
+	Effect string          `json:"-"`
+	// UnsupportedKind is set if the document is ignored because of its kind.
+	UnsupportedKind metav1.TypeMeta `json:"-"`
 	// Origin is set if the finding is about the configuration of another product.
 	Origin foreign.Origin `json:"-"`
 	// Cause explains why requests fail. Message includes its message, but not its fix.
@@ -295,7 +308,7 @@ func (a *analysis) addProblems(d *Document) {
 		if a.c.Live && d.StandIn != nil && w.Rejected { // with files, the API server will reject the object
 			w.Message += "; " + invalidEffect(d.Key.Kind, compilePodPolicy(d, standInDomain))
 		}
-		a.add(d, Finding{Code: id, Severity: severity, Path: w.Path, Message: w.Message})
+		a.add(d, Finding{Code: id, Severity: severity, Path: w.Path, Message: w.Message, UnsupportedKind: w.UnsupportedKind})
 	}
 }
 
@@ -366,10 +379,13 @@ func (a *analysis) add(d *Document, f Finding) { a.findings = append(a.findings,
 func (d *Document) locate(f Finding) Finding {
 	f.File = d.File
 	if d.Key != (object.Key{}) {
-		f.Object = d.Key.String()
+		f.Key = d.Key
 	} else if d.Foreign != nil {
-		f.Object = d.Foreign.Key.String()
+		f.Key = d.Foreign.Key
 		f.Origin = d.Foreign.Origin()
+	}
+	if f.Key != (object.Key{}) {
+		f.Object = f.Key.String()
 	}
 	if d.Line != nil {
 		f.Line = d.Line(f.Path)
@@ -384,14 +400,19 @@ func (a *analysis) report(k object.Key, id code.ID, path, format string, args ..
 
 // reportAs is like report, but a non-empty severity overrides the code's default.
 func (a *analysis) reportAs(k object.Key, id code.ID, severity code.Severity, path, format string, args ...any) {
+	a.record(k, Finding{Code: id, Severity: severity, Path: path, Message: fmt.Sprintf(format, args...)})
+}
+
+// record adds a finding for an input object. An empty severity stands for the code's default.
+func (a *analysis) record(k object.Key, f Finding) {
 	d := a.documents[k]
 	if d == nil {
 		return // stubs have no findings
 	}
-	if severity == "" {
-		severity = a.severity(id)
+	if f.Severity == "" {
+		f.Severity = a.severity(f.Code)
 	}
-	a.add(d, Finding{Code: id, Severity: severity, Path: path, Message: fmt.Sprintf(format, args...)})
+	a.add(d, f)
 }
 
 // listed reports whether the objects of a kind could be listed.

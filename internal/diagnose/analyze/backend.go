@@ -13,6 +13,7 @@ import (
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
 )
@@ -36,17 +37,15 @@ func (a *analysis) explainBackends() map[object.Key]bool {
 	}
 	for i := range a.findings {
 		f := &a.findings[i]
-		k, _ := object.ParseKey(f.Object)
-		r, found := backendOf(f, byObject[k])
+		r, found := backendOf(f, byObject[f.Key])
 		switch {
 		case found && (f.Code == code.BackendNotFound || f.Code == code.IngressBackend):
-			f.Cause = a.missingBackend(r, f.Message, namespaces[r.To.Name])
+			f.Cause = a.missingBackend(r, f, namespaces[r.To.Name])
 		case found && f.Code == code.NoEndpoints:
 			empty[r.To] = true
 			e, known := a.fetchBackend(r.To).Unavailable(a.portOf(r))
-			if known && strings.Contains(f.Message, "has no endpoints") {
-				effect, _, _ := strings.Cut(f.Message, ": ")
-				f.Message = effect + ": " + e.String()
+			if known && f.Effect != "" {
+				f.Message = f.Effect + ": " + e.String()
 				f.Cause = &e
 			}
 		}
@@ -66,7 +65,7 @@ func backendOf(f *Finding, refs []reference) (reference, bool) {
 		if strings.HasPrefix(f.Path, r.Path) {
 			return r, true
 		}
-		if strings.HasPrefix(f.Message, "Service "+key.NameOf(r.To).String()+" ") {
+		if f.Ref == r.To {
 			named = append(named, r)
 		}
 	}
@@ -78,7 +77,7 @@ func backendOf(f *Finding, refs []reference) (reference, bool) {
 
 // missingBackend explains a reference to a Service or port that does not exist, if the input suggests the intended one.
 // The namespaces are those with a Service of the same name.
-func (a *analysis) missingBackend(r reference, message string, namespaces []string) *failure.Explanation {
+func (a *analysis) missingBackend(r reference, f *Finding, namespaces []string) *failure.Explanation {
 	if s, exists := a.objects[r.To].(*corev1.Service); exists {
 		var ports []string
 		for _, p := range s.Spec.Ports {
@@ -86,10 +85,11 @@ func (a *analysis) missingBackend(r reference, message string, namespaces []stri
 				ports = append(ports, strings.TrimSuffix(strconv.Itoa(int(p.Port))+" ("+p.Name+")", " ()"))
 			}
 		}
-		if len(ports) == 0 || !strings.Contains(message, " has no ") || r.Port == 0 && r.PortName == "" {
+		namesPort := r.Port != 0 || r.PortName != ""
+		if len(ports) == 0 || f.Fault != condition.NoPort || !namesPort {
 			return nil
 		}
-		return &failure.Explanation{Cause: failure.NoServicePort, Message: message, Fix: "refer to a port of the Service, not of its pods: " + report.Abbreviate(ports)}
+		return &failure.Explanation{Cause: failure.NoServicePort, Message: f.Message, Fix: "refer to a port of the Service, not of its pods: " + report.Abbreviate(ports)}
 	}
 	if len(namespaces) == 0 {
 		return nil
@@ -99,7 +99,7 @@ func (a *analysis) missingBackend(r reference, message string, namespaces []stri
 		fix = "move the Ingress there"
 	}
 	return &failure.Explanation{
-		Cause: failure.NoService, Message: message,
+		Cause: failure.NoService, Message: f.Message,
 		Fix: fmt.Sprintf("if you mean the Service %s in namespace %s, %s", r.To.Name, report.Abbreviate(namespaces), fix),
 	}
 }

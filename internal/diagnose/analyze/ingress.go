@@ -11,7 +11,6 @@ import (
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/report"
 )
@@ -50,9 +49,11 @@ func (a *analysis) ingressStatus(k object.Key, causes []report.Cause) {
 			cause.Type, cause.Reason = string(gatewayv1.RouteConditionPartiallyInvalid), report.ReasonUnsupportedSetting
 		}
 		if as, own := code.Of(a.codes, code.Condition{Kind: object.Ingress, Type: cause.Type, Reason: cause.Reason}); own {
-			a.report(k, as.ID, cause.Path, "%s", cause.Message)
+			f := findingOf(cause.Path, cause.Problem)
+			f.Code = as.ID
+			a.record(k, f)
 		} else { // the reasons for backends and quotas are those of routes
-			a.conditionOf(object.HTTPRoute, k, cause.Path, condition.False(cause.Type, cause.Reason, cause.Message))
+			a.cause(object.HTTPRoute, k, cause.Path, cause)
 		}
 	}
 }

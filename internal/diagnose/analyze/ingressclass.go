@@ -146,7 +146,7 @@ func (a *analysis) stubClass(as Assumption) {
 	if a.hidesIngressClasses() {
 		lack = "cannot check whether an IngressClass of Aether"
 	}
-	a.findings = append(a.findings, Finding{Code: code.IngressClassAssumed, Severity: code.Info, Message: fmt.Sprintf(
+	a.findings = append(a.findings, Finding{Code: code.IngressClassAssumed, Severity: code.Info, Ref: gw, Message: fmt.Sprintf(
 		"%s serves the Ingresses %s; assuming one with the dialect %s, and %s", lack, describeClasses(as.Classes), spec.Dialect, on)})
 }
 

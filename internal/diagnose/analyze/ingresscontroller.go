@@ -70,7 +70,7 @@ func (a *analysis) readControllers() (err error) {
 
 // locate sets the object of a finding, which may be a controller's workload or be missing from the input.
 func (a *analysis) locate(k object.Key, f Finding) Finding {
-	f.Object = k.String()
+	f.Key = k
 	return cmp.Or(a.documents[k], a.controllerDocuments[k], &Document{}).locate(f)
 }
 

@@ -1,8 +1,6 @@
 package analyze
 
 import (
-	"strings"
-
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
@@ -26,7 +24,7 @@ func (a *analysis) lintMeshConfig(k object.Key) {
 	for _, idle := range meshconfig.NoEffect(a.c.System, own.Spec, effective) {
 		severity := code.Severity("")
 		message := "has no effect: " + idle.Reason
-		if !a.c.SystemKnown && (strings.Contains(idle.Reason, "system config") || strings.Contains(idle.Reason, "otel.")) {
+		if !a.c.SystemKnown && idle.BySystem {
 			severity = code.Info // the real installation may override the defaults
 			message = "has no effect with the default installation values: " + idle.Reason
 		}

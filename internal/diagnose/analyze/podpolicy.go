@@ -35,11 +35,14 @@ func compilePodPolicy(d *Document, trustDomain string) podpolicy.Policy {
 	if d.Object != nil {
 		return podpolicy.Compile(d.Object, "", trustDomain)
 	}
-	rejection := "it fails validation"
+	why := LoadProblem{Message: "it fails validation"}
 	if i := slices.IndexFunc(d.Problems, func(p LoadProblem) bool { return p.Rejected }); i >= 0 {
-		rejection = strings.TrimPrefix(d.Problems[i].Path+": "+d.Problems[i].Message, ": ")
+		why = d.Problems[i]
 	}
-	return podpolicy.Compile(d.StandIn, rejection, trustDomain)
+	p := podpolicy.Compile(d.StandIn, strings.TrimPrefix(why.Path+": "+why.Message, ": "), trustDomain)
+	p.ProblemField = why.Path
+	p.ProblemDetail = why.Message
+	return p
 }
 
 // invalidEffect describes how the controller applies an invalid policy.

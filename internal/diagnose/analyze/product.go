@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/foreign"
 	"aether.io/aether/internal/routing/key"
 )
@@ -86,13 +88,18 @@ func (a *analysis) otherMeshOf(namespace string) foreign.Product {
 	return ""
 }
 
+// reportOutsideMesh records that an object has no effect until its namespace joins the mesh.
+func (a *analysis) reportOutsideMesh(k object.Key, id code.ID, path, format string, args ...any) {
+	a.record(k, Finding{Code: id, Path: path, Fault: condition.OutsideMesh, Message: fmt.Sprintf(format, args...)})
+}
+
 // deferConverted rewrites the findings that ask for a namespace to join the mesh, while the other mesh still enforces
 // the originals. Following their advice would put pods in both meshes.
 func (a *analysis) deferConverted(documents []Document) {
 	for i := range a.findings {
 		f := &a.findings[i]
-		k, _ := object.ParseKey(f.Object) // No object has the zero key.
-		if a.objects[k] == nil || !strings.Contains(f.Message, "is not in the mesh") {
+		k := f.Key
+		if a.objects[k] == nil || f.Fault != condition.OutsideMesh {
 			continue
 		}
 		namespace := cmp.Or(k.Namespace, k.Name)

@@ -68,7 +68,7 @@ func protectionFinding(o protection.Outcome, targets []object.Key) Finding {
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
-	f := Finding{Severity: code.Info, Object: o.Origin.Key.String(), Origin: o.Origin, Path: o.Path}
+	f := Finding{Severity: code.Info, Key: o.Origin.Key, Origin: o.Origin, Path: o.Path}
 	check, list := o.Origin.Product.Title()+"'s "+o.Name, report.Abbreviate(names)
 	switch o.State {
 	case protection.Lost:
@@ -112,9 +112,9 @@ func (a *analysis) protectionInput(documents []Document) protection.Input {
 		in.Served[k] = true
 	}
 	for _, f := range a.findings {
-		k, _ := object.ParseKey(f.Object) // No policy has the zero key.
-		if (k.Kind == object.AuthPolicy || k.Kind == object.InspectionPolicy) && f.Severity == code.Error && !strings.HasPrefix(f.Path, "spec.targetRefs") {
-			in.Unusable[k] = true
+		restricts := f.Key.Kind == object.AuthPolicy || f.Key.Kind == object.InspectionPolicy
+		if restricts && f.Severity == code.Error && !strings.HasPrefix(f.Path, "spec.targetRefs") {
+			in.Unusable[f.Key] = true
 		}
 	}
 	for _, w := range slices.Concat(a.workloads, a.c.Pods) {

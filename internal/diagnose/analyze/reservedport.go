@@ -61,7 +61,7 @@ func (a *analysis) lintContainerPorts(documents []Document) {
 		}
 		for path, port := range d.Pods.ports {
 			a.add(d, Finding{
-				Code: code.ReservedPort, Severity: a.severity(code.ReservedPort), Object: d.Pods.owner.String(), Path: path,
+				Code: code.ReservedPort, Severity: a.severity(code.ReservedPort), Key: d.Pods.owner, Path: path,
 				Message: fmt.Sprintf("the mesh reserves port %d in every meshed pod; use another port, or label the pod %s=false", port, mesh.ManagedLabel),
 			})
 		}

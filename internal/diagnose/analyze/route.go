@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,10 +15,10 @@ import (
 	"aether.io/aether/internal/routing"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/condition"
-	"aether.io/aether/internal/routing/gateway"
 	"aether.io/aether/internal/routing/httprule"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/policy"
+	"aether.io/aether/internal/routing/report"
 	"aether.io/aether/internal/routing/route"
 )
 
@@ -72,13 +71,23 @@ func (a *analysis) hasAllRoutes(kinds []gatewayv1.RouteGroupKind) bool {
 	return a.c.Complete && !slices.ContainsFunc(kinds, func(k gatewayv1.RouteGroupKind) bool { return !a.listed(object.Kind(k.Kind)) })
 }
 
+// routeParent is the status of a route for one parent.
+type routeParent struct {
+	*gatewayv1.RouteParentStatus
+	report.Attachment
+}
+
 // routeStatus reports attachment problems for each parent of a route, and rule and backend
 // problems once.
 func (a *analysis) routeStatus(k object.Key, status *gatewayv1.RouteStatus) {
 	reported := map[string]bool{} // by condition type
-	var services []*gatewayv1.RouteParentStatus
+	attachments := map[int]report.Attachment{}
+	for _, at := range a.statuses[k].Attachments {
+		attachments[at.Parent] = at
+	}
+	var services []routeParent
 	for i := range status.Parents {
-		p := &status.Parents[i]
+		p := routeParent{&status.Parents[i], attachments[i]}
 		if _, is := serviceParent(k, &p.ParentRef); is {
 			services = append(services, p)
 		} else {
@@ -92,7 +101,7 @@ func (a *analysis) routeStatus(k object.Key, status *gatewayv1.RouteStatus) {
 	a.softenUnlessMesh(a.findings[first:])
 }
 
-func (a *analysis) parentStatus(k object.Key, p *gatewayv1.RouteParentStatus, reported map[string]bool) {
+func (a *analysis) parentStatus(k object.Key, p routeParent, reported map[string]bool) {
 	for _, c := range p.Conditions {
 		aboutRules := c.Reason == string(gatewayv1.RouteReasonUnsupportedValue) || c.Reason == string(gatewayv1.RouteReasonIncompatibleFilters)
 		switch {
@@ -109,7 +118,7 @@ func (a *analysis) parentStatus(k object.Key, p *gatewayv1.RouteParentStatus, re
 func parentPath(index int) string { return fmt.Sprintf("spec.parentRefs[%d]", index) }
 
 // attachment reports the Accepted condition of one parent.
-func (a *analysis) attachment(k object.Key, p *gatewayv1.RouteParentStatus, c metav1.Condition) {
+func (a *analysis) attachment(k object.Key, p routeParent, c metav1.Condition) {
 	path := "spec.parentRefs"
 	for i, ref := range a.routes[k].Parents {
 		if equality.Semantic.DeepEqual(ref, p.ParentRef) {
@@ -119,12 +128,12 @@ func (a *analysis) attachment(k object.Key, p *gatewayv1.RouteParentStatus, c me
 	_, onService := serviceParent(k, &p.ParentRef)
 	switch {
 	case c.Status == metav1.ConditionTrue:
-		if _, notes, ok := strings.Cut(c.Message, "; "); ok {
-			a.report(k, code.Isolated, path, "%s", notes)
+		if p.Isolated != "" {
+			a.report(k, code.Isolated, path, "%s", p.Isolated)
 		}
 	case onService && c.Reason == string(gatewayv1.RouteReasonNoMatchingParent): // the reason's code is about listeners
 		a.report(k, code.NoServicePort, path, "%s", c.Message)
-	case c.Message == gateway.WrongKind(k.Kind).Message:
+	case p.Rejected.Fault == condition.WrongKind:
 		a.condition(k, path, c)
 	case c.Reason == string(gatewayv1.RouteReasonNotAllowedByListeners) && a.labelsUnknown(k, p):
 		a.reportAs(k, "AET2002", code.Info, path, "%s, unless the namespace's labels match a listener's selector; add the Namespace to the input to check", c.Message)
@@ -132,7 +141,7 @@ func (a *analysis) attachment(k object.Key, p *gatewayv1.RouteParentStatus, c me
 		c.Message += " (" + path + ")"
 		a.condition(k, "spec.hostnames", c)
 	default:
-		a.condition(k, path, c)
+		a.conditionOf(k.Kind, k, c, findingOf(path, p.Rejected))
 	}
 }
 
@@ -153,7 +162,7 @@ func (a *analysis) reportCauses(k object.Key, c metav1.Condition, aboutRules boo
 	for _, cause := range a.statuses[k].Causes {
 		if cause.Type == c.Type {
 			found = true
-			a.condition(k, cause.Path, condition.False(cause.Type, cause.Reason, cause.Message))
+			a.cause(k.Kind, k, cause.Path, cause)
 		}
 	}
 	if !found {
@@ -163,7 +172,7 @@ func (a *analysis) reportCauses(k object.Key, c metav1.Condition, aboutRules boo
 
 // labelsUnknown reports whether the parent has a listener with a namespace selector while the route's
 // Namespace is missing from the input.
-func (a *analysis) labelsUnknown(k object.Key, p *gatewayv1.RouteParentStatus) bool {
+func (a *analysis) labelsUnknown(k object.Key, p routeParent) bool {
 	if a.c.Complete || a.documents[object.Key{Kind: object.Namespace, Name: k.Namespace}] != nil {
 		return false
 	}

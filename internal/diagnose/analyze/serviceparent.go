@@ -154,7 +154,7 @@ func (a *analysis) lintNamespace(k object.Key, o *corev1.Namespace) {
 	case hasMode && mode != mesh.MTLSStrict && mode != mesh.MTLSPermissive:
 		a.report(k, code.MeshLabel, "metadata.labels", "label %s has the value %q, which counts as strict; use %q or %q", mesh.MTLSLabel, mode, mesh.MTLSStrict, mesh.MTLSPermissive)
 	case mode == mesh.MTLSStrict && (!hasManaged || managed == "false"):
-		a.report(k, code.MeshLabel, "metadata.labels", "label %s has no effect, because the namespace is not in the mesh; add the label %s=true", mesh.MTLSLabel, mesh.ManagedLabel)
+		a.reportOutsideMesh(k, code.MeshLabel, "metadata.labels", "label %s has no effect, because the namespace is not in the mesh; add the label %s=true", mesh.MTLSLabel, mesh.ManagedLabel)
 	}
 }
 

@@ -144,9 +144,9 @@ func (a *analysis) routePolicy(k object.Key, causes []report.Cause) {
 		case slices.Contains(causes[:i], cause), slices.ContainsFunc(a.refs, assumed):
 		case cause.Type == string(gatewayv1.PolicyConditionAccepted) && slices.ContainsFunc(causes, unresolved): // ResolvedRefs explains it
 		case cause.Type == condition.Endpoints: // its reasons are those of routes
-			a.conditionOf(object.HTTPRoute, k, "spec", condition.False(cause.Type, cause.Reason, cause.Message))
+			a.cause(object.HTTPRoute, k, "spec", cause)
 		default:
-			a.condition(k, cmp.Or(cause.Path, "spec"), metav1.Condition{Type: cause.Type, Status: metav1.ConditionFalse, Reason: cause.Reason, Message: cause.Message})
+			a.cause(k.Kind, k, cmp.Or(cause.Path, "spec"), cause)
 		}
 	}
 }
@@ -174,24 +174,35 @@ func remarkCode(reason string) code.ID {
 
 // condition records a finding for a failed condition and reports whether it did.
 func (a *analysis) condition(k object.Key, path string, c metav1.Condition) bool {
-	if isRoute(k.Kind) { // all route kinds share the codes of HTTPRoute
-		return a.conditionOf(object.HTTPRoute, k, path, c)
-	}
-	return a.conditionOf(k.Kind, k, path, c)
+	return a.conditionOf(k.Kind, k, c, Finding{Path: path})
 }
 
-// conditionOf is like condition, but uses the codes of the given kind.
-func (a *analysis) conditionOf(kind object.Kind, k object.Key, path string, c metav1.Condition) bool {
+// cause records a finding for the cause of a False condition, with the codes of the given kind.
+func (a *analysis) cause(kind object.Kind, k object.Key, path string, c report.Cause) {
+	a.conditionOf(kind, k, condition.False(c.Type, c.Reason, c.Message), findingOf(path, c.Problem))
+}
+
+// findingOf returns a finding without a code.
+func findingOf(path string, p condition.Problem) Finding {
+	return Finding{Path: path, Message: p.Message, Ref: p.Ref, Fault: p.Fault, Effect: p.Effect}
+}
+
+// conditionOf is like condition, but uses the codes of the given kind. It sets the code and message of f.
+func (a *analysis) conditionOf(kind object.Kind, k object.Key, c metav1.Condition, f Finding) bool {
 	if good(c) || a.contradicted(k, c) {
 		return false
 	}
-	as, known := code.Of(a.codes, code.Condition{Kind: kind, Type: c.Type, Reason: c.Reason})
-	if !known {
-		a.report(k, code.Uncoded, path, "%s=%s %s: %s", c.Type, c.Status, c.Reason, c.Message)
-		return true
+	if isRoute(kind) { // all route kinds share the codes of HTTPRoute
+		kind = object.HTTPRoute
 	}
-	field := path[strings.LastIndex(path, ".")+1:] // the path already names it
-	a.report(k, as.ID, path, "%s", strings.TrimPrefix(strings.TrimPrefix(c.Message, path+": "), field+": "))
+	if as, known := code.Of(a.codes, code.Condition{Kind: kind, Type: c.Type, Reason: c.Reason}); known {
+		f.Code = as.ID
+		f.Message = condition.WithoutField(c.Message, f.Path, f.Path[strings.LastIndex(f.Path, ".")+1:])
+	} else {
+		f.Code = code.Uncoded
+		f.Message = fmt.Sprintf("%s=%s %s: %s", c.Type, c.Status, c.Reason, c.Message)
+	}
+	a.record(k, f)
 	return true
 }
 

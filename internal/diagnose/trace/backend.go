@@ -30,7 +30,8 @@ func (a *attempt) decideBackends(plaintext string) {
 			in.doubt = "the identity of the Gateway's proxies cannot be read"
 		}
 		if to.Unverified || to.Suffix.Options().TLS.Secret != "" || slices.ContainsFunc(a.Policies, func(p Policy) bool {
-			return p.Detail == backendTLS && p.Target == to.Service.Object(object.Service).String()
+			k, _ := object.ParseKey(p.Object)
+			return k.Kind == object.BackendTLSPolicy && p.Target == to.Service.Object(object.Service).String()
 		}) {
 			in.plaintext = "TLS to the backend bypasses the mesh"
 		}

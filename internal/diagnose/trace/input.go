@@ -35,7 +35,7 @@ func (a *attempt) addInputNotes() {
 	var invalid, unlisted []string
 	assumed := false // a note already describes the Gateway
 	for _, f := range a.in.Findings {
-		k, _ := object.ParseKey(f.Object)
+		k := f.Key
 		d := a.in.Documents[k]
 		affected := slices.ContainsFunc(a.used, func(k object.Key) bool { return slices.Contains(f.Affects, k.String()) })
 		switch {
@@ -45,7 +45,7 @@ func (a *attempt) addInputNotes() {
 			a.note("the result may be wrong, because %s", f.Message)
 		case f.Path == analyze.StoredPath && slices.Contains(a.used, k):
 			a.note("the request may fail, because the status of %s says: %s", k, f.Message)
-		case f.Code == code.IngressClassAssumed && a.isAssumed() && (!a.isUnreadable() || strings.Contains(f.Message, a.Gateway)):
+		case f.Code == code.IngressClassAssumed && a.isAssumed() && (!a.isUnreadable() || f.Ref.String() == a.Gateway):
 			assumed = true
 			a.note("%s", f.Message)
 		case f.Code == code.ProtectionLost && affected:

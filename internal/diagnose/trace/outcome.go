@@ -112,9 +112,6 @@ func isPreflight(action simulate.Action) bool {
 	return name.Has(routename.Preflight) || name.Has(routename.PreflightRefused)
 }
 
-// backendTLS is the detail of a BackendTLSPolicy.
-const backendTLS = "TLS to the backend"
-
 // useBackend records that an outcome forwards to a Service port, and returns the port's name.
 func (a *attempt) useBackend(s key.Service) string {
 	if a.backends == nil {
@@ -133,7 +130,7 @@ func (a *attempt) backend(s key.Service) (o Outcome, empty string) {
 	a.used = append(a.used, service)
 	if of.Cluster != nil {
 		for _, k := range of.Cluster.Origin {
-			if p := (Policy{Object: k.String(), Target: service.String(), Detail: backendTLS}); k.Kind == object.BackendTLSPolicy && !slices.Contains(a.Policies, p) {
+			if p := (Policy{Object: k.String(), Target: service.String(), Detail: "TLS to the backend"}); k.Kind == object.BackendTLSPolicy && !slices.Contains(a.Policies, p) {
 				a.Policies = append(a.Policies, p)
 			}
 		}

@@ -66,8 +66,7 @@ func (t *tracer) ingressSpec(k object.Key) RouteSpec {
 func Blocked(in *analyze.Translation) map[object.Key][]object.Key {
 	blocked := map[object.Key][]object.Key{}
 	if !slices.ContainsFunc(in.Findings, func(f analyze.Finding) bool {
-		k, _ := object.ParseKey(f.Object)
-		return f.Severity == code.Error && routing.IsRoutePolicy(k.Kind)
+		return f.Severity == code.Error && routing.IsRoutePolicy(f.Key.Kind)
 	}) {
 		return blocked
 	}

@@ -38,8 +38,7 @@ func (t *tracer) invalidRuling(k object.Key, p podpolicy.Policy, effect string) 
 	if t.fromFile(k) && t.in.Documents[k].Object == nil {
 		r.Message += "; an API server may reject the manifest instead"
 	}
-	path, _, _ := strings.Cut(p.Problem, ": ")
-	r.File, r.Line = t.locate(k, path)
+	r.File, r.Line = t.locate(k, p.ProblemField)
 	return r
 }
 

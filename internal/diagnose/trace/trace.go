@@ -26,6 +26,9 @@ import (
 	"aether.io/aether/internal/routing/translate"
 )
 
+// ErrNoGateway means that a request has neither a Gateway nor a caller in the mesh.
+var ErrNoGateway = errors.New(`found no valid Gateway that Aether manages; include the Gateway, and check it with "aetherctl analyze"`)
+
 // ErrAmbiguous means that the caller must name a Gateway.
 var ErrAmbiguous = errors.New("several Gateways could receive the request")
 
@@ -181,7 +184,7 @@ func (t *tracer) gateways(name string) ([]translate.GatewayView, error) {
 	case len(all) == 0 && t.in.Config.IsPartial():
 		return nil, fmt.Errorf(`no route of namespace %s names an existing Gateway, and other namespaces cannot be read; run "aetherctl analyze -n %[1]s"`, t.in.Config.Namespace)
 	case len(all) == 0:
-		return nil, errors.New(`found no valid Gateway that Aether manages; include the Gateway, and check it with "aetherctl analyze"; for a call in the mesh, add --from`)
+		return nil, fmt.Errorf("%w; for a call in the mesh, add --from", ErrNoGateway)
 	case len(selected) > 0:
 		return selected, nil
 	case name != "":

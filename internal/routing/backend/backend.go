@@ -55,7 +55,7 @@ func (p Port) Encrypted() bool { return p.Unverified || p.FromSecret || p.Policy
 // ReadPort looks up a port in s, which is nil if the Service does not exist. It leaves Policy unset.
 func ReadPort(k key.Service, s *corev1.Service) Port {
 	if s == nil {
-		return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", k.Service)}
+		return Port{Invalid: NoService(k.Service)}
 	}
 	var external envoy.External
 	if s.Spec.Type == corev1.ServiceTypeExternalName {
@@ -86,7 +86,7 @@ func ReadPort(k key.Service, s *corev1.Service) Port {
 		}
 		return port
 	}
-	return Port{Invalid: condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no %s port %d", k.Service, transport(udp), k.Port)}
+	return Port{Invalid: NoPort(k, transport(udp))}
 }
 
 func transport(udp bool) corev1.Protocol {
@@ -106,7 +106,8 @@ func (p Port) CheckExternal(k key.Service, gw key.Name, allowed bool, use Use) c
 		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which only the backendRefs of an HTTPRoute or GRPCRoute, and the URLs of a policy, can use", k.Service)
 	case !allowed:
 		return condition.Problemf(gatewayv1.RouteReasonInvalidKind,
-			"Service %s is of type ExternalName; to allow it, set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s, and not to false in those of its class", k.Service, gw)
+			"Service %s is of type ExternalName; to allow it, set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s, and not to false in those of its class", k.Service, gw).
+			With(condition.ExternalNamesDenied)
 	}
 	return condition.Problem{}
 }

@@ -15,6 +15,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/abridge"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/key"
 )
@@ -156,7 +157,7 @@ func (m Missing) DroppedFrom(k key.Service) condition.Problem {
 	if m.Dropped == "" {
 		return condition.Problem{}
 	}
-	return condition.Problemf(ReasonEndpointsDropped, "Service %s port %d: %s", k.Service, k.Port, m.Dropped)
+	return condition.Problemf(ReasonEndpointsDropped, "Service %s port %d: %s", k.Service, k.Port, m.Dropped).About(k.Service.Object(object.Service))
 }
 
 // maxDropped limits the addresses that a message names.

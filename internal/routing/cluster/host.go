@@ -19,15 +19,25 @@ func (t *Clusters) ExternalNames(c *incremental.Node, gw key.Name) bool {
 	return t.settings.Get(c, gw).ExternalNames
 }
 
+// HostFix says how the author of an object replaces a host with a Service.
+type HostFix string
+
+// Values of HostFix.
+const (
+	SetBackendRef HostFix = "set backendRef to a Service"   // in a policy
+	UseDNSName    HostFix = "use the DNS name of a Service" // in an annotation
+)
+
 // CheckHost returns a problem if a policy must not name a host without a Service. The rules are those for an
 // ExternalName Service. Proxies check the addresses of a name when they connect.
-func (t *Clusters) CheckHost(c *incremental.Node, gw key.Name, host string) condition.Problem {
+func (t *Clusters) CheckHost(c *incremental.Node, gw key.Name, host string, fix HostFix) condition.Problem {
 	switch ip, err := netip.ParseAddr(host); {
 	case err == nil && envoy.IsGuarded(ip), strings.EqualFold(host, "localhost"):
-		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "%s is a local address; set backendRef to a Service", host)
+		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "%s is a local address; %s", host, fix)
 	case !t.ExternalNames(c, gw):
 		return condition.Problemf(gatewayv1.RouteReasonRefNotPermitted,
-			"proxies may not connect to %s; set backendRef to a Service, or set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s", host, gw)
+			"proxies may not connect to %s; %s, or set spec.backends.allowExternalNames to true in the GatewayParameters of Gateway %s", host, fix, gw).
+			With(condition.ExternalNamesDenied)
 	}
 	return condition.Problem{}
 }

@@ -9,6 +9,7 @@ import (
 
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/mesh"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/routing/backend"
 	"aether.io/aether/internal/routing/backend/podindex"
@@ -129,7 +130,7 @@ func (t *Clusters) bypassMesh(c *incremental.Node, k key.Service, port backend.P
 		a.Identity = ""
 		if problem.IsZero() && t.strict(c, k.Service.Namespace) {
 			problem = condition.Problemf(backend.ReasonStrictMTLS, "Service %s port %d: its pods accept only the mesh's mutual TLS, but %s bypasses the mesh, so requests to them fail; remove the policy, or label namespace %s %s=%s",
-				k.Service, k.Port, cause, k.Service.Namespace, mesh.MTLSLabel, mesh.MTLSPermissive)
+				k.Service, k.Port, cause, k.Service.Namespace, mesh.MTLSLabel, mesh.MTLSPermissive).About(k.Service.Object(object.Service))
 		}
 	}
 	return problem

@@ -22,13 +22,17 @@ type Referrer struct {
 func (t *Clusters) Reference(c *incremental.Node, from Referrer, ref *gatewayv1.BackendObjectReference, open string) (key.Service, condition.Problem) {
 	n := key.Resolve(from.Namespace, ref.Namespace, ref.Name)
 	group, kind := ptr.Deref(ref.Group, ""), ptr.Deref(ref.Kind, "Service")
+	subject := "backendRef"
+	if from.Kind == object.Ingress { // It has no such field.
+		subject = "Service"
+	}
 	switch {
 	case group != "" || kind != "Service":
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "backendRef %s: %s of group %q is not supported; use a Service", n, kind, group)
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonInvalidKind, "%s %s: %s of group %q is not supported; use a Service", subject, n, kind, group)
 	case n.Namespace != open && !t.entries.GrantedToGroup(c, from.Group, from.Kind, from.Namespace, object.Service, n):
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "backendRef %s: no ReferenceGrant in namespace %s allows references from %s in namespace %s", n, n.Namespace, plural.Of(string(from.Kind)), from.Namespace)
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonRefNotPermitted, "%s %s: no ReferenceGrant in namespace %s allows references from %s in namespace %s", subject, n, n.Namespace, plural.Of(string(from.Kind)), from.Namespace)
 	case ref.Port == nil:
-		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "backendRef %s: port is required for a Service", n)
+		return key.Service{}, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "%s %s: port is required for a Service", subject, n)
 	}
 	return key.Service{Service: n, Port: uint32(*ref.Port)}, condition.Problem{}
 }

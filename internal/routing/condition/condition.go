@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"aether.io/aether/internal/model/object"
 )
 
 // Problem is the reason and message of a failed condition. The zero value means no problem.
@@ -16,6 +18,34 @@ type Problem struct {
 	// Field is the path of the field at fault, if known. For a problem of a listener or rule, it is
 	// relative to that listener or rule.
 	Field string
+	// Ref is the referenced object that has the problem, if known.
+	Ref object.Key
+	// Effect is set for a backend without endpoints. It is the message without the cause, for a reader that knows a better one.
+	Effect string
+	Fault  Fault
+}
+
+// Fault distinguishes problems that share a reason, so that no code depends on a message. Most problems have none.
+type Fault uint8
+
+// Values of Fault.
+const (
+	NoPort              Fault = iota + 1 // The Service exists, but lacks the port.
+	WrongKind                            // No selected listener accepts the kind of the route.
+	ExternalNamesDenied                  // The Gateway does not allow external names.
+	OutsideMesh                          // The object has no effect until its own namespace joins the mesh.
+)
+
+// About sets the referenced object of a problem that is not zero.
+func (p Problem) About(ref object.Key) Problem {
+	p.Ref = ref
+	return p
+}
+
+// With sets the fault of a problem that is not zero.
+func (p Problem) With(f Fault) Problem {
+	p.Fault = f
+	return p
 }
 
 // At prepends a path to the problem's field. The zero Problem stays zero.
@@ -34,7 +64,7 @@ func Problemf[R ~string](reason R, format string, args ...any) Problem {
 	return Problem{Reason: string(reason), Message: fmt.Sprintf(format, args...)}
 }
 
-// And combines two problems. It keeps the first reason and field, and joins the messages.
+// And combines two problems. It joins the messages, and keeps the other fields of the first.
 func (p Problem) And(o Problem) Problem {
 	switch {
 	case p.IsZero():
@@ -42,7 +72,17 @@ func (p Problem) And(o Problem) Problem {
 	case o.IsZero():
 		return p
 	}
-	return Problem{p.Reason, p.Message + "; " + o.Message, p.Field}
+	p.Message += "; " + o.Message
+	return p
+}
+
+// WithoutField returns a message for output beside its field. If the message starts with one of the field's names,
+// that is not repeated.
+func WithoutField(message string, names ...string) string {
+	for _, name := range names {
+		message = strings.TrimPrefix(message, name+": ")
+	}
+	return message
 }
 
 // maxListed limits the number of problems listed in one message.
@@ -63,7 +103,9 @@ func Combine(list []Problem) Problem {
 	if more := len(messages) - maxListed; more > 0 {
 		messages = append(messages[:maxListed], fmt.Sprintf("and %d more", more))
 	}
-	return Problem{list[0].Reason, strings.Join(messages, "; "), list[0].Field}
+	first := list[0]
+	first.Message = strings.Join(messages, "; ")
+	return first
 }
 
 // True returns a condition with status True.

@@ -73,7 +73,7 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 	case !selected:
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNoMatchingParent, "%s %s has no listener that matches the parentRef's sectionName and port", parent.Kind, parent.Name)
 	case !carried:
-		a.Rejected = WrongKind(r.Kind)
+		a.Rejected = wrongKind(r.Kind)
 	case !allowed:
 		a.Rejected = condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners, "no listener allows %ss from namespace %s", r.Kind, r.Namespace)
 	case len(a.Sections) == 0:
@@ -92,10 +92,10 @@ func Attach(sections []Section, parent key.Parent, r Route, ref *gatewayv1.Paren
 	return a
 }
 
-// WrongKind returns the problem of a route whose kind no selected listener accepts.
-func WrongKind(kind object.Kind) condition.Problem {
+// wrongKind returns the problem of a route whose kind no selected listener accepts.
+func wrongKind(kind object.Kind) condition.Problem {
 	return condition.Problemf(gatewayv1.RouteReasonNotAllowedByListeners,
-		"no selected listener accepts %ss; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener", kind)
+		"no selected listener accepts %ss; check the protocol and allowedRoutes.kinds, and use a TLSRoute on a TLS listener", kind).With(condition.WrongKind)
 }
 
 // Allows reports whether the listener's allowedRoutes selects a namespace.

@@ -2,7 +2,6 @@ package httprule
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -30,8 +29,8 @@ func NewDefaults(timeouts *gatewayv1.HTTPRouteTimeouts, retry *gatewayv1.HTTPRou
 	if invalid = cmp.Or(invalid, setTimeouts(&sample, timeouts)); !invalid.IsZero() {
 		return Defaults{}, invalid
 	}
-	if err := sample.Validate(); err != nil {
-		return Defaults{}, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s", strings.TrimPrefix(err.Error(), "route rule: ")).At("%s", invalidField(sample))
+	if err := sample.ValidateFields(); err != nil {
+		return Defaults{}, condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%v", err).At("%s", invalidField(sample))
 	}
 	return Defaults{ifSet(timeouts), compiled}, condition.Problem{}
 }

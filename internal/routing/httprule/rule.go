@@ -133,8 +133,8 @@ func compileRule(r *Rule, name routename.Name, refs *references) ([]Match, condi
 	}
 	for _, m := range matches {
 		m = withTarget(m)
-		if err := m.Validate(); err != nil && invalid.IsZero() {
-			invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%s", strings.TrimPrefix(err.Error(), "route "+m.Name+": ")).At("%s", invalidField(m.Route))
+		if err := m.ValidateFields(); err != nil && invalid.IsZero() {
+			invalid = condition.Problemf(gatewayv1.RouteReasonUnsupportedValue, "%v", err).At("%s", invalidField(m.Route))
 		}
 	}
 	if invalid.IsZero() {

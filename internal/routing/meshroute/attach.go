@@ -87,7 +87,7 @@ func (x *Services) checkConsumer(c *incremental.Node, namespace string, parent k
 	switch {
 	case !x.managed(c, namespace):
 		return condition.Problemf(ReasonNamespaceNotManaged, "the route applies only to callers in namespace %s, which is not in the mesh; label that namespace %s=true, or "+move,
-			namespace, mesh.ManagedLabel, parent.Namespace)
+			namespace, mesh.ManagedLabel, parent.Namespace).With(condition.OutsideMesh)
 	case !x.managed(c, parent.Namespace):
 		return condition.Problemf(ReasonServiceNotMeshed, "Service %s is in a namespace that is not in the mesh, so only routes in that namespace can attach to it; label that namespace %s=true, or "+move,
 			parent, mesh.ManagedLabel, parent.Namespace)

@@ -93,11 +93,11 @@ func (x *Services) CheckBackend(c *incremental.Node, k key.Service) condition.Pr
 	s := x.service.Get(c, k.Service)
 	switch _, found := s.port(k.Port); {
 	case !s.Exists:
-		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", k.Service)
+		return backend.NoService(k.Service)
 	case s.ExternalName:
 		return condition.Problemf(gatewayv1.RouteReasonInvalidKind, "Service %s is of type ExternalName, which the mesh does not support", k.Service)
 	case !found:
-		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port %d", k.Service, k.Port)
+		return backend.NoPort(k, corev1.ProtocolTCP)
 	case x.quota.Exceeded(c, k.Service):
 		return condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "%s", x.OverQuota(c, k.Service))
 	}

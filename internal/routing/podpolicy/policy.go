@@ -6,7 +6,6 @@
 package podpolicy
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -25,6 +24,8 @@ type Policy struct {
 	Selector labels.Selector // has only the valid terms of the policy's selector
 	Audit    bool
 	Problem  string // why the policy is invalid, or empty
+	// ProblemField and ProblemDetail are the parts of Problem. Compile does not know those of a stand-in.
+	ProblemField, ProblemDetail string
 
 	// Isolates means that the selected pods accept only what a policy allows. An AccessPolicy with only Deny
 	// rules or plaintextPorts leaves the other calls as they are.
@@ -55,13 +56,17 @@ func Compile(o object.Object, rejection, trustDomain string) Policy {
 		p.Boundary = mesh.Boundary{AllPods: o.Spec.AllowClusterPods, CheckEndpoints: o.Spec.CheckServiceEndpoints}
 		p.Outside, more = outsideOf(o.Spec.Allow, spec.Child("allow"))
 	}
-	if errs = append(errs, more...); len(errs) > 0 { // the CRD cannot check everything
-		rejection = cmp.Or(rejection, errs[0].Error())
+	errs = append(errs, more...) // the CRD cannot check everything
+	if rejection == "" && len(errs) == 0 {
+		return p
 	}
-	if rejection != "" {
-		return Policy{Name: p.Name, Selector: p.Selector, Problem: rejection, Isolates: true, Deny: p.Deny, Boundary: mesh.Boundary{CheckEndpoints: p.Boundary.CheckEndpoints}}
+	closed := Policy{Name: p.Name, Selector: p.Selector, Problem: rejection, Isolates: true, Deny: p.Deny, Boundary: mesh.Boundary{CheckEndpoints: p.Boundary.CheckEndpoints}}
+	if rejection == "" {
+		closed.Problem = errs[0].Error()
+		closed.ProblemField = errs[0].Field
+		closed.ProblemDetail = errs[0].ErrorBody()
 	}
-	return p
+	return closed
 }
 
 // Selects reports whether the policy applies to a pod of its namespace with the given labels.

@@ -28,6 +28,14 @@ type Status struct {
 	Rejection    string
 	Requirements []Requirement // resources that proxies must apply
 	Causes       []Cause       // the fields that cause failed conditions
+	Attachments  []Attachment  // the parents that do not fully serve a route
+}
+
+// Attachment holds the details of a route's Accepted condition for one parent.
+type Attachment struct {
+	Parent   int // index in the status's parents
+	Rejected condition.Problem
+	Isolated string // describes the hostnames that a more specific listener takes, if any
 }
 
 // Cause attributes a failed condition to one field. A condition summarizes all of its causes.

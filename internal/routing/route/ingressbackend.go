@@ -77,9 +77,9 @@ func (x *ingressCompiler) port(b expansion.Backend) (int32, condition.Problem) {
 	case b.Port != 0: // its cluster reports what is missing
 		return b.Port, condition.Problem{}
 	case !exists:
-		return 0, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s does not exist", b.Service)
+		return 0, backend.NoService(b.Service)
 	}
-	return 0, condition.Problemf(gatewayv1.RouteReasonBackendNotFound, "Service %s has no TCP port named %q", b.Service, b.PortName)
+	return 0, backend.NoNamedPort(b.Service, b.PortName)
 }
 
 func selectsPort(b expansion.Backend, p corev1.ServicePort) bool {

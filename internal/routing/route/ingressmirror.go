@@ -1,7 +1,6 @@
 package route
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/check"
 	envoyroute "aether.io/aether/internal/envoy/route"
 	"aether.io/aether/internal/model/clustername"
 	"aether.io/aether/internal/model/object"
@@ -38,13 +38,13 @@ func (x *ingressCompiler) addMirrors(rules []expansion.Rule, set *httprule.Set, 
 		if wanted == nil || len(set.Matches[i].Backends) == 0 {
 			continue
 		}
-		m, err := x.resolveMirror(rule)
-		if err != nil {
-			x.reportMirror(rule, "requests are not mirrored: "+err.Error())
+		m, why := x.resolveMirror(rule)
+		if !why.IsZero() {
+			x.reportMirror(rule, mirrorProblem("requests are not mirrored: %s", why.Message).With(why.Fault))
 			continue
 		}
 		if name, _, _ := strings.Cut(m.Host, ":"); m.Host != wanted.Host && !strings.EqualFold(name, wanted.Host) {
-			x.reportMirror(rule, fmt.Sprintf("copies have the Host %s and not %s, because that header selects an external destination", m.Host, wanted.Host))
+			x.reportMirror(rule, mirrorProblem("copies have the Host %s and not %s, because that header selects an external destination", m.Host, wanted.Host))
 		}
 		set.Matches[i].Mirrors = []envoyroute.Mirror{m.Mirror}
 		switch {
@@ -58,64 +58,68 @@ func (x *ingressCompiler) addMirrors(rules []expansion.Rule, set *httprule.Set, 
 	return hosts
 }
 
+func mirrorProblem(format string, args ...any) condition.Problem {
+	return condition.Problemf(report.ReasonBehaviorDiffers, format, args...)
+}
+
 // reportMirror records a finding, unless the mirror belongs to another Ingress.
-func (x *ingressCompiler) reportMirror(rule *expansion.Rule, message string) {
+func (x *ingressCompiler) reportMirror(rule *expansion.Rule, p condition.Problem) {
 	if rule.Owner == key.NameOf(x.key) {
-		x.report(condition.Problemf(report.ReasonBehaviorDiffers, "%s", message).At("%s", rule.Upstream.Mirror.Field))
+		x.report(p.At("%s", rule.Upstream.Mirror.Field))
 	}
 }
 
-func (x *ingressCompiler) resolveMirror(rule *expansion.Rule) (out resolvedMirror, err error) {
+func (x *ingressCompiler) resolveMirror(rule *expansion.Rule) (out resolvedMirror, why condition.Problem) {
 	m := rule.Upstream.Mirror
 	if m.Service == (key.Name{}) {
-		out, err = x.mirrorToHost(m)
+		out, why = x.mirrorToHost(m)
 	} else {
-		out, err = x.mirrorToService(m, rule.Owner)
+		out, why = x.mirrorToService(m, rule.Owner)
 	}
-	if err != nil {
-		return out, err
+	if !why.IsZero() {
+		return out, why
 	}
 	unverified := out.service.Unverified || out.host != nil && m.TLS
 	if unverified && x.config.Clusters.ForbidsUnverifiedTLS(x.node, x.gateway) {
-		return out, errors.New(x.unverifiedForbidden())
+		return out, mirrorProblem("%s", x.unverifiedForbidden())
 	}
 	out.PerMillion = envoyroute.Million
 	sample := envoy.Route{Name: "rule", Filters: envoyroute.Filters{Mirrors: []envoyroute.Mirror{out.Mirror}}}
-	if err := sample.Validate(); err != nil {
-		return out, errors.New(strings.TrimPrefix(err.Error(), "route rule: mirror: "))
+	if err := sample.ValidateFields(); err != nil {
+		return out, mirrorProblem("%v", check.RelativeTo(envoyroute.MirrorField, err))
 	}
-	return out, nil
+	return out, condition.Problem{}
 }
 
-func (x *ingressCompiler) mirrorToHost(m *expansion.Mirror) (resolvedMirror, error) {
-	if p := x.config.Clusters.CheckHost(x.node, x.gateway, m.Hostname); !p.IsZero() {
-		return resolvedMirror{}, errors.New(strings.Replace(p.Message, "set backendRef to a Service", "use the DNS name of a Service", 1))
+func (x *ingressCompiler) mirrorToHost(m *expansion.Mirror) (resolvedMirror, condition.Problem) {
+	if p := x.config.Clusters.CheckHost(x.node, x.gateway, m.Hostname, cluster.UseDNSName); !p.IsZero() {
+		return resolvedMirror{}, p
 	}
 	host, err := x.config.Clusters.MirrorHost(m.Hostname, uint32(m.Port), m.TLS)
 	if err != nil {
-		return resolvedMirror{}, err
+		return resolvedMirror{}, mirrorProblem("%v", err)
 	}
-	return resolvedMirror{Mirror: envoyroute.Mirror{Cluster: host.Name.Name, Host: authority(m.Hostname, m.Port, m.TLS)}, host: host}, nil
+	return resolvedMirror{Mirror: envoyroute.Mirror{Cluster: host.Name.Name, Host: authority(m.Hostname, m.Port, m.TLS)}, host: host}, condition.Problem{}
 }
 
 // mirrorToService requires a ReferenceGrant for another namespace, because a copy has any method, path and body,
 // and arrives with the proxy's identity.
-func (x *ingressCompiler) mirrorToService(m *expansion.Mirror, owner key.Name) (resolvedMirror, error) {
+func (x *ingressCompiler) mirrorToService(m *expansion.Mirror, owner key.Name) (resolvedMirror, condition.Problem) {
 	from := cluster.Referrer{Group: networkingv1.GroupName, Key: owner.Object(object.Ingress)}
 	ref := &gatewayv1.BackendObjectReference{Namespace: new(gatewayv1.Namespace(m.Service.Namespace)), Name: gatewayv1.ObjectName(m.Service.Name), Port: &m.Port}
 	port, p := x.config.Clusters.Reference(x.node, from, ref, owner.Namespace)
 	if !p.IsZero() {
-		return resolvedMirror{}, errors.New(strings.Replace(p.Message, "backendRef", "Service", 1))
+		return resolvedMirror{}, p
 	}
 	s, p := x.cluster(m.Backend, m.TLS, clustername.Options{}, backend.Use{Fetch: true})
 	if !p.IsZero() {
-		return resolvedMirror{}, errors.New(p.Message)
+		return resolvedMirror{}, p
 	}
 	host := m.Host
 	if s.Lookup {
 		host = authority(x.config.Clusters.Port(x.node, port).External.Host, m.Port, m.TLS || x.hasTLSPolicy(m.Backend))
 	}
-	return resolvedMirror{Mirror: envoyroute.Mirror{Cluster: s.Cluster(), Host: host}, service: s}, nil
+	return resolvedMirror{Mirror: envoyroute.Mirror{Cluster: s.Cluster(), Host: host}, service: s}, condition.Problem{}
 }
 
 // authority omits the default port of the scheme.

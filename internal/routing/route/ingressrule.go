@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
-	"strings"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -119,7 +118,7 @@ func (x *ingressCompiler) match(rule *expansion.Rule, index int, set *httprule.S
 	}
 	full := m.Route
 	full.Filters, full.Direct = rule.Filters, rule.Direct
-	if err = cmp.Or(err, full.Validate()); err == nil && rule.Direct != nil {
+	if err = cmp.Or(err, full.ValidateFields()); err == nil && rule.Direct != nil {
 		err = rule.Direct.Validate()
 	}
 	if err == nil {
@@ -132,8 +131,7 @@ func (x *ingressCompiler) match(rule *expansion.Rule, index int, set *httprule.S
 			m.Path = envoy.PathMatch{}
 		}
 	}
-	why := strings.TrimPrefix(err.Error(), "route "+m.Name+": ")
-	x.report(condition.Problemf(report.ReasonUnsupportedSetting, "%s, so its requests get 503", why).At("%s", expansion.FieldOf(rule.Name)))
+	x.report(condition.Problemf(report.ReasonUnsupportedSetting, "%v, so its requests get 503", err).At("%s", expansion.FieldOf(rule.Name)))
 	rule.Policies, rule.Direct = expansion.Policies{}, &envoyroute.Direct{Status: 503}
 	m.Direct = rule.Direct
 	return m
@@ -182,7 +180,6 @@ func (x *ingressCompiler) applyPolicies(site IngressSite, list []expansion.Rule,
 		if rule.Owner.Namespace != x.key.Namespace { // the message could name its objects
 			why = "the settings of an Ingress in another namespace are unusable"
 		}
-		why = strings.Replace(why, "set backendRef to a Service", "use the DNS name of a Service", 1)
 		x.report(condition.Problemf(report.ReasonUnsupportedSetting, "%s; until then, the requests that need it get 503", why).
 			At("%s", cmp.Or(rule.Fields[setting], expansion.FieldOf(rule.Name))))
 	}

@@ -111,7 +111,7 @@ func (x *ingressCompiler) effectiveUpstream(rule *expansion.Rule) expansion.Upst
 	if u.Mirror == nil {
 		return u
 	}
-	if _, err := x.resolveMirror(rule); err != nil {
+	if _, why := x.resolveMirror(rule); !why.IsZero() {
 		u.Mirror = nil
 	}
 	return u

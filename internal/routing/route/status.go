@@ -51,6 +51,9 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 		if required := r.parentKind(b).requiredResources(c, b); len(required) > 0 {
 			s.Requirements = append(s.Requirements, report.Requirement{Scope: b.Scopes[0], Parent: i, Resources: resource.SortNames(required)})
 		}
+		if !b.Rejected.IsZero() || len(b.Isolated) > 0 {
+			s.Attachments = append(s.Attachments, report.Attachment{Parent: i, Rejected: b.Rejected, Isolated: b.isolation()})
+		}
 		if !own.Refs.IsZero() || !unreachable.IsZero() {
 			s.Causes = r.appendBackendCauses(c, s.Causes, k, o, b)
 		}
@@ -64,10 +67,19 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 	return s, true
 }
 
+// isolation describes the hostnames that another listener takes, or returns "". That listener is not named: it may
+// belong to another tenant.
+func (b *binding) isolation() string {
+	if len(b.Isolated) == 0 {
+		return ""
+	}
+	return "a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
+}
+
 func (b *binding) conditions(own *rules, unreachable condition.Problem) []metav1.Condition {
 	attached := "the route is attached"
-	if len(b.Isolated) > 0 { // the other listener is not named: it may belong to another tenant
-		attached += "; a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
+	if len(b.Isolated) > 0 {
+		attached += "; " + b.isolation()
 	}
 	list := []metav1.Condition{
 		condition.TrueUnless(b.Rejected, gatewayv1.RouteConditionAccepted, gatewayv1.RouteReasonAccepted, attached),
@@ -130,9 +142,9 @@ func (r *Routes) noEndpoints(c *incremental.Node, b *binding, k key.Service) con
 		return missing.DroppedFrom(k)
 	}
 	if b.Layer4 != nil {
-		return condition.Problemf(backend.ReasonNoEndpoints, "Service %s port %d has no endpoints, so its share of the traffic is rejected: %s", k.Service, k.Port, why)
+		return backend.NoEndpoints(k, "its share of the traffic is rejected", why)
 	}
-	return condition.Problemf(backend.ReasonNoEndpoints, "Service %s port %d has no endpoints, so requests to it get %s: %s", k.Service, k.Port, b.rules().Protocol.UnavailableStatus(), why)
+	return backend.NoEndpoints(k, "requests to it get "+b.rules().Protocol.UnavailableStatus(), why)
 }
 
 // appendBackendCauses attributes backend problems to the fields that cause them. The first parent

@@ -102,7 +102,11 @@ func (e Env) Endpoint(ref gatewayv1.BackendObjectReference, u *url.URL) (string,
 
 // ExternalHost returns a problem unless the Gateway's proxies may connect to a host without a Service.
 func (e Env) ExternalHost(host string) condition.Problem {
-	return e.config.Clusters.CheckHost(e.node, e.at.Gateway, host)
+	fix := cluster.SetBackendRef
+	if e.Inline() {
+		fix = cluster.UseDNSName
+	}
+	return e.config.Clusters.CheckHost(e.node, e.at.Gateway, host, fix)
 }
 
 // ExternalNames reports whether the Gateway allows hosts outside the cluster.

@@ -131,5 +131,5 @@ func (p *Policies) Enforced(c *incremental.Node, at Site) (object.Key, bool) {
 func (u Unusable) Setting() (field, message string) {
 	field, _, _ = strings.Cut(strings.TrimPrefix(u.Field, "spec."), ".")
 	field, _, _ = strings.Cut(field, "[")
-	return field, strings.TrimPrefix(strings.TrimPrefix(u.Message, u.Field+": "), strings.TrimPrefix(u.Field, "spec.")+": ")
+	return field, condition.WithoutField(u.Message, u.Field, strings.TrimPrefix(u.Field, "spec."))
 }

@@ -98,7 +98,7 @@ func (p *Policies) Unreachable(c *incremental.Node, services ...key.Service) con
 		of := p.config.Clusters.Get(c, s)
 		problem := of.Refused.And(of.DroppedFrom(s))
 		if of.EmptyReason != "" {
-			problem = condition.Problemf(backend.ReasonNoEndpoints, "Service %s port %d has no endpoints, so the proxy's calls to it fail: %s", s.Service, s.Port, of.EmptyReason)
+			problem = backend.NoEndpoints(s, "the proxy's calls to it fail", of.EmptyReason)
 		}
 		if !problem.IsZero() {
 			list = append(list, problem)

@@ -20,25 +20,31 @@ import (
 )
 
 // balancedService returns a Service whose endpoints the mesh selects, or the reason why it does not.
-func (tr *translator) balancedService(c *incremental.Node, n key.Name) (s *corev1.Service, why string) {
+func (tr *translator) balancedService(c *incremental.Node, n key.Name) (s *corev1.Service, why condition.Problem) {
+	invalid := func(message string) condition.Problem {
+		return condition.Problemf(gatewayv1.PolicyReasonInvalid, "%s", message)
+	}
 	s, exists := store.Get[*corev1.Service](tr.entries, c, n.Object(object.Service))
 	switch {
 	case !exists:
-		return nil, "the Service is missing or invalid"
+		return nil, invalid("the Service is missing or invalid")
 	case !tr.config.Mesh:
-		return nil, "the mesh is not enabled; for the requests of a Gateway, target their route"
+		return nil, invalid("the mesh is not enabled; for the requests of a Gateway, target their route")
 	case !tr.namespaces.Managed(c, n.Namespace):
-		return nil, "its namespace is not in the mesh; add the label " + mesh.ManagedLabel + "=true, or target the route of a Gateway"
+		return nil, invalid("its namespace is not in the mesh; add the label " + mesh.ManagedLabel + "=true, or target the route of a Gateway").With(condition.OutsideMesh)
 	case s.Spec.ClusterIP == corev1.ClusterIPNone || s.Spec.Type == corev1.ServiceTypeExternalName || len(s.Spec.Selector) == 0:
-		return nil, "the Service needs a cluster IP and a selector"
+		return nil, invalid("the Service needs a cluster IP and a selector")
 	}
-	return s, tr.meshServices.OverQuota(c, n)
+	if over := tr.meshServices.OverQuota(c, n); over != "" {
+		return nil, invalid(over)
+	}
+	return s, condition.Problem{}
 }
 
 func (tr *translator) locateService(c *incremental.Node, t policy.Target) (out routepolicy.Location) {
 	s, why := tr.balancedService(c, key.NameOf(t.Object))
-	if why != "" {
-		out.Problem = condition.Problemf(gatewayv1.PolicyReasonInvalid, "the policy cannot apply to %s: %s", t, why)
+	if !why.IsZero() {
+		out.Problem = condition.Problemf(why.Reason, "the policy cannot apply to %s: %s", t, why.Message).With(why.Fault)
 		return out
 	}
 	ports := slices.DeleteFunc(slices.Clone(s.Spec.Ports), func(p corev1.ServicePort) bool {
@@ -61,7 +67,7 @@ func (tr *translator) locateService(c *incremental.Node, t policy.Target) (out r
 // portPolicies returns the policies of a Service by port.
 func (tr *translator) portPolicies(c *incremental.Node, n key.Name) map[uint32]object.Key {
 	s, why := tr.balancedService(c, n)
-	if why != "" {
+	if !why.IsZero() {
 		return nil
 	}
 	policies := map[uint32]object.Key{}

@@ -18,6 +18,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/foreign"
 )
@@ -43,6 +45,8 @@ type Finding struct {
 	Experimental bool   // only the Gateway API's experimental channel has the field or value
 	Pasted       bool   // a valid value has an invisible or typographic character
 	Empty        bool   // a null or an empty list can widen access
+
+	UnsupportedKind metav1.TypeMeta // set if the document is ignored because of its kind
 }
 
 // Document is one parsed object that has not been validated yet.

@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
@@ -88,7 +89,10 @@ func identify(d Document) Document {
 		if path, message := misnamed(group, name); path != "" {
 			return reject(path, message)
 		}
-		d.Findings = append(d.Findings, Finding{Severity: Ignored, Message: fmt.Sprintf("%s %s is not a supported kind", apiVersion, name)})
+		d.Findings = append(d.Findings, Finding{
+			Severity: Ignored, Message: fmt.Sprintf("%s %s is not a supported kind", apiVersion, name),
+			UnsupportedKind: metav1.TypeMeta{APIVersion: apiVersion, Kind: name},
+		})
 		d.Foreign = foreign.Read(&unstructured.Unstructured{Object: d.content})
 		return d
 	}

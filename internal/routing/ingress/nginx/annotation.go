@@ -57,7 +57,7 @@ func (r *reader) otherPrefixes() {
 		usual := prefix == DefaultPrefix || prefix == "ingress.kubernetes.io"
 		if _, both := r.in.object.Annotations[r.in.prefix()+name]; usual && !both && isAnnotation(name) {
 			p := condition.Problemf(report.ReasonSettingIgnored, "the annotation is ignored, because the class reads the prefix %s; correct it, or set annotationPrefix in IngressParameters %s", r.in.prefix(), r.in.class.Parameters)
-			r.in.findings = append(r.in.findings, p.At("%s", expansion.AnnotationField(full)))
+			r.in.findings = append(r.in.findings, remark{Problem: p.At("%s", expansion.AnnotationField(full))})
 		}
 	}
 }

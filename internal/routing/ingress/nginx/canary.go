@@ -47,7 +47,9 @@ func (r *reader) canary() *canary {
 		}
 	}
 	for i := range r.in.findings {
-		r.in.findings[i].Message = strings.Replace(r.in.findings[i].Message, "all paths answer 503", "the canary receives no requests", 1)
+		if r.in.findings[i].effect == closesIngress {
+			r.in.findings[i].effect = canaryUnused
+		}
 	}
 	return c
 }
@@ -68,8 +70,8 @@ func (r *reader) headerChoices(name string) []choice {
 	} else if regex := r.text("canary-by-header-pattern"); regex != "" {
 		list, annotation = []choice{{route.HeaderMatch{Name: name, Value: whole(regex, false), Regex: true}, true}}, "canary-by-header-pattern"
 	}
-	if err := (route.Route{Name: "canary", Headers: []route.HeaderMatch{list[0].header}}).Validate(); err != nil {
-		r.deny(annotation, "%s", strings.TrimPrefix(err.Error(), "route canary: "))
+	if err := (route.Route{Name: "canary", Headers: []route.HeaderMatch{list[0].header}}).ValidateFields(); err != nil {
+		r.deny(annotation, "%v", err)
 	}
 	return list
 }

@@ -64,7 +64,7 @@ func (r snippetReader) parseCommon(text string) (rest crossplane.Directives, err
 		if len(inner[name]) == 0 {
 			return nil
 		}
-		return r.block(inner[name], inServer, "all paths")
+		return r.block(inner[name], inServer, closesIngress)
 	}
 	r.in.enclosing = enclosing{http: read("http"), server: read("server")}
 	return rest, nil

@@ -147,8 +147,10 @@ func (r *configReader) try(name string, annotations map[string]string) *Ingress 
 	in, usable := Read(o, &expansion.Class{}, condition.Problem{}), true
 	for _, p := range in.findings {
 		usable = usable && p.Reason != report.ReasonUnsupportedSetting
-		why, _, _ := strings.Cut(p.Message, ", so all paths")
-		r.report(p.Reason, name, "%s", why)
+		if p.effect == closesIngress || p.effect == closesHost { // The key is left out instead.
+			p.effect = ""
+		}
+		r.report(p.Reason, name, "%s", p.joined().Message)
 	}
 	if !usable {
 		return nil

@@ -2,7 +2,6 @@ package nginx
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"aether.io/aether/internal/routing/condition"
@@ -43,7 +42,7 @@ const (
 func NewExpander(in *Ingress, env expansion.Env, servers Servers) expansion.Expander {
 	e := &expander{
 		ingress: in, env: env, servers: servers, origins: map[string]string{}, redirects: map[string]bool{}, denied: map[string]bool{},
-		patterns: patterns{}, findings: slices.Clip(in.findings), reported: map[condition.Problem]bool{}, budget: maxSteps,
+		patterns: patterns{}, findings: in.problems(), reported: map[condition.Problem]bool{}, budget: maxSteps,
 	}
 	e.hosts = e.findHosts()
 	if size := in.upstream.headersKiB; size > 0 && size > env.ResponseHeadersKiB() {

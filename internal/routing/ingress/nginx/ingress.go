@@ -25,7 +25,7 @@ import (
 type Ingress struct {
 	object   *networkingv1.Ingress
 	class    *expansion.Class
-	findings []condition.Problem
+	findings []remark
 	// denied makes all paths answer 503. blocked also distrusts their regular expressions.
 	denied, blocked bool
 
@@ -96,7 +96,8 @@ func Read(o *networkingv1.Ingress, class *expansion.Class, blocked condition.Pro
 	r.readHost()
 	r.checkAnnotations()
 	if !blocked.IsZero() {
-		in.denied, in.blocked, in.findings = true, true, append(in.findings, blocked)
+		in.denied, in.blocked = true, true
+		in.findings = append(in.findings, remark{Problem: blocked})
 		if in.host != nil && in.host.snippet != nil { // it may have protected the paths of other Ingresses
 			in.host.snippet = &block{unsupported: true}
 		}

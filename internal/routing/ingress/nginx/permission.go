@@ -122,7 +122,7 @@ func (r *reader) checkInspection() {
 		for j, path := range ptr.Deref(rule.HTTP, networkingv1.HTTPIngressRuleValue{}).Paths {
 			if text := inspected.FindString(path.Path); text != "" {
 				p := condition.Problemf(report.ReasonBehaviorDiffers, "the Ingress is served, although --deep-inspect makes ingress-nginx ignore it because of %q; delete it if it is unused", text)
-				r.in.findings = append(r.in.findings, p.At("spec.rules[%d].http.paths[%d].path", i, j))
+				r.in.findings = append(r.in.findings, remark{Problem: p.At("spec.rules[%d].http.paths[%d].path", i, j)})
 			}
 		}
 	}

@@ -51,7 +51,12 @@ func (r *reader) text(name string) string {
 }
 
 func (r *reader) report(reason, name, format string, args ...any) {
-	p := condition.Problemf(reason, format, args...).At("%s", r.field(name))
+	r.record(name, remark{Problem: condition.Problemf(reason, format, args...)})
+}
+
+// record adds a finding for an annotation.
+func (r *reader) record(name string, p remark) {
+	p.Field = r.field(name)
 	if strings.TrimSpace(r.values[name]) == "" && r.in.class.Spec.DefaultAnnotations[name] != "" {
 		p.Message = fmt.Sprintf("the default from IngressParameters %s: %s", r.in.class.Parameters, p.Message)
 	}
@@ -61,7 +66,7 @@ func (r *reader) report(reason, name, format string, args ...any) {
 // deny makes all paths answer 503.
 func (r *reader) deny(name, format string, args ...any) {
 	r.in.denied = true
-	r.report(report.ReasonUnsupportedSetting, name, format+", so all paths answer 503", args...)
+	r.record(name, remark{condition.Problemf(report.ReasonUnsupportedSetting, format, args...), closesIngress})
 }
 
 func (r *reader) differs(name, format string, args ...any) {

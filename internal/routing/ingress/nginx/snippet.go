@@ -79,16 +79,16 @@ func (r snippetReader) read(text string, ofServer bool) *block {
 	if text == "" {
 		return nil
 	}
-	in, scope := inIngressLocation, "all paths"
+	in, onError := inIngressLocation, closesIngress
 	if ofServer {
-		in, scope = inServer, "all paths of the host"
+		in, onError = inServer, closesHost
 	}
 	b := &block{unsupported: true}
 	list, err := r.parse(text, ofServer)
 	if err != nil {
-		r.note(report.ReasonUnsupportedSetting, 0, "%v, so %s answer 503", err, scope)
+		r.reject(0, onError, err)
 	} else {
-		b = r.block(list, in, scope)
+		b = r.block(list, in, onError)
 	}
 	b.text = text
 	return b
@@ -102,7 +102,12 @@ func (r snippetReader) parse(text string, ofServer bool) (crossplane.Directives,
 }
 
 func (r snippetReader) note(reason string, line int, format string, args ...any) {
-	r.in.findings = append(r.in.findings, finding(reason, r.at, line, format, args...))
+	r.in.findings = append(r.in.findings, remark{Problem: finding(reason, r.at, line, format, args...)})
+}
+
+// reject records a part of the snippet that cannot be used.
+func (r snippetReader) reject(line int, e effect, err error) {
+	r.in.findings = append(r.in.findings, remark{finding(report.ReasonUnsupportedSetting, r.at, line, "%v", err), e})
 }
 
 func finding(reason, field string, line int, format string, args ...any) condition.Problem {
@@ -116,8 +121,8 @@ func finding(reason, field string, line int, format string, args ...any) conditi
 // unescape resolves the escapes that the parser leaves in an argument.
 var unescape = strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\'`, `'`, `\t`, "\t", `\r`, "\r", `\n`, "\n")
 
-// block converts directives. scope names the requests that enter the block.
-func (r snippetReader) block(list crossplane.Directives, in context, scope string) *block {
+// block converts directives. onError is the effect of an unusable one.
+func (r snippetReader) block(list crossplane.Directives, in context, onError effect) *block {
 	b := &block{}
 	for _, d := range list {
 		for i := range d.Args {
@@ -125,7 +130,7 @@ func (r snippetReader) block(list crossplane.Directives, in context, scope strin
 		}
 		if err := r.directive(b, d, in); err != nil {
 			b.unsupported = true
-			r.note(report.ReasonUnsupportedSetting, d.Line, "%s: %v, so %s answer 503", d.Directive, err, scope)
+			r.reject(d.Line, onError, fmt.Errorf("%s: %w", d.Directive, err))
 		}
 	}
 	return b
@@ -234,7 +239,7 @@ func (r snippetReader) location(b *block, d *crossplane.Directive, in context) e
 		r.note(report.ReasonBehaviorDiffers, d.Line, "the named location %s is not served", part[2])
 		return nil
 	}
-	l := snippetLocation{modifier: part[1], text: part[2], block: r.block(d.Block, inSnippetLocation, "the requests for location "+part[0])}
+	l := snippetLocation{modifier: part[1], text: part[2], block: r.block(d.Block, inSnippetLocation, effect("the requests for location "+part[0]+" answer 503"))}
 	if strings.HasPrefix(l.modifier, "~") {
 		var err error
 		if l.pattern, err = convert(l.text, l.modifier == "~*"); err != nil {
@@ -270,7 +275,7 @@ func (r snippetReader) statement(b *block, d *crossplane.Directive, in context) 
 			err = fmt.Errorf("the status %q is not supported", args[0])
 		}
 	default:
-		s.body = r.block(d.Block, in, "the requests that meet its condition")
+		s.body = r.block(d.Block, in, "the requests that meet its condition answer 503")
 		if err = s.readTest(d.Args); err != nil && s.isOptional() {
 			r.note(report.ReasonBehaviorDiffers, d.Line, "if: %v, so its block is skipped", err)
 			return nil

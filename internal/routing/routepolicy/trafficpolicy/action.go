@@ -71,10 +71,7 @@ func capture(in trafficv1.Rewrite, env routepolicy.Env, redirect *route.Redirect
 // validate checks settings as if a rule had them.
 func validate(sample route.Route) error {
 	sample.Name = "rule"
-	if err := sample.Validate(); err != nil {
-		return errors.New(strings.TrimPrefix(err.Error(), "route rule: "))
-	}
-	return nil
+	return sample.ValidateFields()
 }
 
 func session(in *trafficv1.SessionCookie) *route.Session {
