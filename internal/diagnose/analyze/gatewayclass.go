@@ -14,10 +14,10 @@ import (
 
 // classProducts returns the product of each GatewayClass in the input. Istio creates its class itself.
 func (a *analysis) classProducts() map[string]foreign.Product {
-	all := map[string]foreign.Product{"istio": foreign.Istio}
+	all := map[string]foreign.Product{foreign.IstioClass: foreign.Istio}
 	for _, k := range a.keysOf(object.GatewayClass) {
 		if class := a.documents[k].Object.(*gatewayv1.GatewayClass); string(class.Spec.ControllerName) != a.c.ControllerName {
-			all[k.Name] = productOfClass(class)
+			all[k.Name] = foreign.ProductOfClass(class)
 		}
 	}
 	return all

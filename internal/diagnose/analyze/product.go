@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/labels"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/diagnose/analyze/code"
@@ -20,7 +19,7 @@ import (
 func Products(c Config, documents []Document) []foreign.Product {
 	found, settings := map[foreign.Product]bool{}, map[object.Key]object.Object{}
 	annotated := func(annotations map[string]string) {
-		found[foreign.Linkerd] = found[foreign.Linkerd] || len(linkerdAnnotations(annotations)) > 0
+		found[foreign.Linkerd] = found[foreign.Linkerd] || len(foreign.LinkerdAnnotations(annotations)) > 0
 	}
 	for kind := range c.Unlisted {
 		found[foreign.ProductOfKind(kind)] = true
@@ -35,10 +34,10 @@ func Products(c Config, documents []Document) []foreign.Product {
 			found[d.Foreign.Product] = true
 		case d.Workload != nil:
 			annotated(d.Workload.Pod.Annotations)
-		case isGateway && gw.Spec.GatewayClassName == "istio":
+		case isGateway && gw.Spec.GatewayClassName == foreign.IstioClass:
 			found[foreign.Istio] = true
 		case isClass:
-			found[productOfClass(class)] = true
+			found[foreign.ProductOfClass(class)] = true
 		case d.Key.Kind == object.Namespace && d.Object != nil:
 			annotated(d.Object.GetAnnotations())
 		case foreign.IsSettings(d.Key):
@@ -50,42 +49,12 @@ func Products(c Config, documents []Document) []foreign.Product {
 	return slices.DeleteFunc(key.Sorted(found, cmp.Compare), func(p foreign.Product) bool { return p == "" || !found[p] })
 }
 
-// productOfClass returns "" for Aether, for unknown controllers and for Istio's waypoints.
-func productOfClass(class *gatewayv1.GatewayClass) foreign.Product {
-	domain, _, _ := strings.Cut(string(class.Spec.ControllerName), "/")
-	switch {
-	case class.Spec.ControllerName == "istio.io/gateway-controller":
-		return foreign.Istio
-	case class.Spec.ParametersRef != nil:
-		return cmp.Or(foreign.ProductOf(domain), foreign.ProductOf(string(class.Spec.ParametersRef.Group)))
-	}
-	return foreign.ProductOf(domain)
-}
-
-// linkerdAnnotations returns the annotations that configure Linkerd's proxy, or nil.
-func linkerdAnnotations(all map[string]string) (own map[string]string) {
-	for name, value := range all {
-		if name == "linkerd.io/inject" || strings.HasPrefix(name, "config.linkerd.io/") {
-			own = labels.Merge(own, labels.Set{name: value})
-		}
-	}
-	return own
-}
-
 // otherMeshOf returns the mesh that a namespace outside Aether's mesh is marked for, or "".
 func (a *analysis) otherMeshOf(namespace string) foreign.Product {
 	if !a.outsideMesh(namespace) {
 		return ""
 	}
-	o := a.objects[object.Key{Kind: object.Namespace, Name: namespace}]
-	own := labels.Set(o.GetLabels())
-	switch {
-	case own["istio-injection"] == "enabled", !own.Has("istio-injection") && own.Has("istio.io/rev"), own["istio.io/dataplane-mode"] == "ambient":
-		return foreign.Istio
-	case o.GetAnnotations()["linkerd.io/inject"] == "enabled":
-		return foreign.Linkerd
-	}
-	return ""
+	return foreign.MeshOf(a.objects[object.Key{Kind: object.Namespace, Name: namespace}])
 }
 
 // reportOutsideMesh records that an object has no effect until its namespace joins the mesh.

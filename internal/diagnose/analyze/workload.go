@@ -27,7 +27,7 @@ func Summarize(p *corev1.Pod) Workload {
 		owner.Kind, owner.Name = object.Kind(ref.Kind), ref.Name
 	}
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: owner.Namespace, Name: owner.Name, Labels: p.Labels, Annotations: linkerdAnnotations(p.Annotations)},
+		ObjectMeta: metav1.ObjectMeta{Namespace: owner.Namespace, Name: owner.Name, Labels: p.Labels, Annotations: foreign.LinkerdAnnotations(p.Annotations)},
 		Spec:       corev1.PodSpec{HostNetwork: p.Spec.HostNetwork, RuntimeClassName: p.Spec.RuntimeClassName, ServiceAccountName: p.Spec.ServiceAccountName},
 		Status:     corev1.PodStatus{Phase: p.Status.Phase},
 	}
