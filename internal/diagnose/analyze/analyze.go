@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/diagnose/analyze/meshcheck"
 	"aether.io/aether/internal/diagnose/failure"
 	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/model/mesh"
@@ -229,7 +230,7 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	a.lintProtections(documents)
 	a.lintTargets()
 	a.lintContainerPorts(documents)
-	a.lintSelectedPods(documents)
+	a.lintMesh(documents)
 	a.lintStored()
 	a.deferConverted(documents)
 	emptyBackends := a.explainBackends()
@@ -306,7 +307,7 @@ func (a *analysis) addProblems(d *Document) {
 	for _, w := range d.Problems {
 		id, severity := d.classify(w)
 		if a.c.Live && d.StandIn != nil && w.Rejected { // with files, the API server will reject the object
-			w.Message += "; " + invalidEffect(d.Key.Kind, compilePodPolicy(d, standInDomain))
+			w.Message += "; " + meshcheck.InvalidEffect(d.Key.Kind, compilePodPolicy(d, standInDomain))
 		}
 		a.add(d, Finding{Code: id, Severity: severity, Path: w.Path, Message: w.Message, UnsupportedKind: w.UnsupportedKind})
 	}

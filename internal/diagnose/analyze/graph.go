@@ -11,6 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"aether.io/aether/internal/diagnose/analyze/meshcheck"
 	"aether.io/aether/internal/envoy"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/model/resource"
@@ -23,7 +24,7 @@ import (
 const systemTrust = "/etc/ssl/certs/ca-certificates.crt"
 
 // standInDomain is the trust domain of the analysis. No finding shows it.
-const standInDomain = "stand-in.invalid"
+const standInDomain = meshcheck.TrustDomain
 
 // runGraph runs the routing graph and converts its statuses to findings.
 func (a *analysis) runGraph() error {

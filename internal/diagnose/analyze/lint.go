@@ -28,19 +28,10 @@ func (a *analysis) lint() {
 			a.lintGateway(k, o)
 		case *gatewayv1.ReferenceGrant:
 			a.lintGrant(k, o)
-		case *corev1.Namespace:
-			a.lintNamespace(k, o)
-			a.lintDefaultAccess(k, o)
-			a.lintHTTPLabel(k, o.Labels)
 		case *corev1.Service:
-			a.lintHTTPLabel(k, o.Labels)
 			a.lintTargetPorts(k, o)
-		case *configv1.AccessPolicy:
-			a.lintAccessPolicy(k, o)
 		case *configv1.AuthPolicy:
 			a.lintPrunedChecks(k, o)
-		case *configv1.EgressPolicy:
-			a.lintEgressPolicy(k, o)
 		case *trafficv1.TrafficPolicy:
 			a.lintTrafficSettings(k, &o.Spec)
 		}
@@ -56,10 +47,8 @@ func (a *analysis) lint() {
 			a.lintMeshConfig(k)
 		}
 	}
-	a.lintGatewayCallers()
 	a.lintCertificates()
 	a.lintRetryCodes()
-	a.lintOutsideServices()
 	if !a.c.Partial[object.Gateway] { // Routes can share an assumed listener without sharing a real one.
 		a.shadows()
 	}

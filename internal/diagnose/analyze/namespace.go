@@ -3,6 +3,9 @@ package analyze
 import (
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 )
 
@@ -25,4 +28,22 @@ func (t *Translation) Within(namespace string) (findings, verdicts []Finding) {
 		}
 	}
 	return findings, t.analysis.verdicts(namespace)
+}
+
+// outsideMesh reports whether the input has a Namespace that is not in the mesh.
+func (a *analysis) outsideMesh(namespace string) bool {
+	k := object.Key{Kind: object.Namespace, Name: namespace}
+	return a.objects[k] != nil && !a.stubs[k] && mesh.Policy{ReleaseNamespace: a.c.ReleaseNamespace}.ExcludeNamespace(namespace, a.objects[k].GetLabels()) != ""
+}
+
+func (a *analysis) labelsOfNamespace(name string) map[string]string {
+	if o := a.objects[object.Key{Kind: object.Namespace, Name: name}]; o != nil {
+		return o.GetLabels()
+	}
+	return nil
+}
+
+// joinsMesh reports whether a pod is in the mesh if its namespace is.
+func (a *analysis) joinsMesh(pod *corev1.Pod) bool {
+	return mesh.Policy{ExcludedRuntimeClasses: a.c.ExcludedRuntimeClasses}.ExcludeInManagedNamespace(pod) == ""
 }

@@ -2,7 +2,6 @@ package analyze
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -55,11 +54,6 @@ func (a *analysis) otherMeshOf(namespace string) foreign.Product {
 		return ""
 	}
 	return foreign.MeshOf(a.objects[object.Key{Kind: object.Namespace, Name: namespace}])
-}
-
-// reportOutsideMesh records that an object has no effect until its namespace joins the mesh.
-func (a *analysis) reportOutsideMesh(k object.Key, id code.ID, path, format string, args ...any) {
-	a.record(k, Finding{Code: id, Path: path, Fault: condition.OutsideMesh, Message: fmt.Sprintf(format, args...)})
 }
 
 // deferConverted rewrites the findings that ask for a namespace to join the mesh, while the other mesh still enforces

@@ -143,24 +143,3 @@ func (a *analysis) lintServiceParent(k object.Key, index int, to object.Key) {
 		}
 	}
 }
-
-// lintNamespace reports values of the mesh's labels that are probably misspelled.
-func (a *analysis) lintNamespace(k object.Key, o *corev1.Namespace) {
-	managed, hasManaged := o.Labels[mesh.ManagedLabel]
-	if hasManaged && managed != "true" && managed != "false" {
-		a.report(k, code.MeshLabel, "metadata.labels", `label %s has the value %q, so the namespace is not in the mesh; use "true" or "false"`, mesh.ManagedLabel, managed)
-	}
-	switch mode, hasMode := o.Labels[mesh.MTLSLabel]; {
-	case hasMode && mode != mesh.MTLSStrict && mode != mesh.MTLSPermissive:
-		a.report(k, code.MeshLabel, "metadata.labels", "label %s has the value %q, which counts as strict; use %q or %q", mesh.MTLSLabel, mode, mesh.MTLSStrict, mesh.MTLSPermissive)
-	case mode == mesh.MTLSStrict && (!hasManaged || managed == "false"):
-		a.reportOutsideMesh(k, code.MeshLabel, "metadata.labels", "label %s has no effect, because the namespace is not in the mesh; add the label %s=true", mesh.MTLSLabel, mesh.ManagedLabel)
-	}
-}
-
-// lintHTTPLabel reports an unknown HTTP mode of a Namespace or a Service.
-func (a *analysis) lintHTTPLabel(k object.Key, labels map[string]string) {
-	if mode, set := labels[mesh.HTTPLabel]; set && !mesh.HTTPMode(mode).IsValid() {
-		a.report(k, code.UnknownHTTPMode, "metadata.labels", "label %s has the value %q, which counts as declared; use %q or %q", mesh.HTTPLabel, mode, mesh.HTTPDeclared, mesh.HTTPOnDemand)
-	}
-}

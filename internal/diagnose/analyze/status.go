@@ -50,7 +50,7 @@ func (a *analysis) translate(s routing.Status) {
 		} else if len(v.Ancestors) > 0 { // all ancestors have the same conditions
 			a.policy(k, v.Ancestors[0].Conditions)
 		}
-	} // MeshConfig problems are reported while loading, and those of policies that select pods by lintPodPolicy
+	} // MeshConfig problems are reported while loading, and those of policies that select pods by meshcheck
 }
 
 // gateway reports a Gateway's conditions, except those that only summarize listener problems.

@@ -8,7 +8,7 @@ import (
 
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
-	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/analyze/meshcheck"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/podpolicy"
@@ -117,7 +117,7 @@ func (t *tracer) accessRuling(s podPolicies, rules *mesh.Rules, call mesh.Call, 
 			return t.denyRuling(s.key(p), p, p.Deny[i], call)
 		}
 		if i := slices.IndexFunc(p.Allow, func(r mesh.Rule) bool { return r.Matches(call, false) }); i >= 0 && allowing == nil {
-			allowing = new(t.ruleRuling(Allowed, s.key(p), analyze.RulePath(p.Allow[i]), "allows the call"))
+			allowing = new(t.ruleRuling(Allowed, s.key(p), meshcheck.RulePath(p.Allow[i]), "allows the call"))
 		}
 	}
 	switch {
@@ -152,7 +152,7 @@ func (t *tracer) denyRuling(k object.Key, p podpolicy.Policy, r mesh.Rule, call 
 	case v == mesh.MethodOnly && slices.ContainsFunc(r.Requests, mesh.RequestMatch.ReadsPath):
 		message += ", because " + unclearPath
 	}
-	return t.ruleRuling(Denied, k, analyze.RulePath(r), message)
+	return t.ruleRuling(Denied, k, meshcheck.RulePath(r), message)
 }
 
 const unclearPath = "the path has a dot segment or an unusual encoding, which applications read in different ways"
@@ -170,7 +170,7 @@ func (t *tracer) accessCandidates(s podPolicies, d Decision, call mesh.Call) (li
 	for _, p := range s.list {
 		k := s.key(p)
 		for _, r := range p.Allow {
-			switch path := analyze.RulePath(r); {
+			switch path := meshcheck.RulePath(r); {
 			case d.Verdict == Allowed, d.decides(k, path):
 			case !r.Matches(call, false):
 				field, message := mismatchOf(r, call, false)
@@ -184,7 +184,7 @@ func (t *tracer) accessCandidates(s podPolicies, d Decision, call mesh.Call) (li
 				continue
 			}
 			if field, message := mismatchOf(r, call, true); field != fieldCaller && field != fieldPort {
-				list = append(list, t.ruleCandidate(k, analyze.RulePath(r), NoMatch, field, "it denies only "+message))
+				list = append(list, t.ruleCandidate(k, meshcheck.RulePath(r), NoMatch, field, "it denies only "+message))
 			}
 		}
 	}

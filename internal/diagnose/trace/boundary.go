@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/analyze/meshcheck"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/podpolicy"
@@ -44,7 +45,7 @@ func (a *attempt) hasService(p pod) bool {
 // decideServiceEgress decides a call without routes to the cluster IP of a Service without a selector.
 func (a *attempt) decideServiceEgress(s *corev1.Service, callers []pod) {
 	d := a.in.Documents[serviceName(s).Object(object.Service)]
-	if d == nil || !analyze.MayLeadOutside(s) {
+	if d == nil || !meshcheck.MayLeadOutside(s) {
 		return
 	}
 	byPort := a.in.OutsideEndpoints(s)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"aether.io/aether/internal/diagnose/analyze"
+	"aether.io/aether/internal/diagnose/analyze/meshcheck"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/routing/podpolicy"
 	"aether.io/aether/internal/routing/report"
@@ -42,7 +42,7 @@ func (a *attempt) plaintextRuling(s podPolicies, port uint16, refusal Ruling) Ru
 		}
 		for _, e := range p.Plaintext {
 			ruling := func(v Verdict, message string) Ruling {
-				return a.ruleRuling(v, s.key(p), analyze.RulePath(e.Rule), message)
+				return a.ruleRuling(v, s.key(p), meshcheck.RulePath(e.Rule), message)
 			}
 			switch verdict := a.addressVerdict(e); {
 			case e.Port() != port:

@@ -1,4 +1,4 @@
-package analyze
+package meshcheck
 
 import (
 	"cmp"
@@ -21,14 +21,14 @@ func readsRequests(r configv1.AccessPolicyRule) bool {
 
 // lintCheckServers reports the issuers and authorization services that no EgressPolicy of the pods allows. It takes
 // only https URLs without a Service to be outside the cluster.
-func (a *analysis) lintCheckServers(k object.Key, p podpolicy.Policy, spec configv1.AccessPolicySpec) {
+func (x *checker) lintCheckServers(k object.Key, p podpolicy.Policy, spec configv1.AccessPolicySpec) {
 	lint := func(path string, text configv1.AuthURL, service string) {
 		u, err := url.Parse(string(text))
 		if err != nil || u.Scheme != "https" || service != "" {
 			return
 		}
-		if name := a.denyingEgress(k.Namespace, p, u); name != "" {
-			a.report(k, code.AccessCheckBlocked, path, "the agent connects to %s as the pod, but EgressPolicy %s may select the same pods and does not allow that; add the hostname there", u.Host, name)
+		if name := x.denyingEgress(k.Namespace, p, u); name != "" {
+			x.report(k, code.AccessCheckBlocked, path, "the agent connects to %s as the pod, but EgressPolicy %s may select the same pods and does not allow that; add the hostname there", u.Host, name)
 		}
 	}
 	for i, issuer := range cmp.Or(spec.JWT, &configv1.AccessJWT{}).Providers {
@@ -42,12 +42,12 @@ func (a *analysis) lintCheckServers(k object.Key, p podpolicy.Policy, spec confi
 }
 
 // denyingEgress names an EgressPolicy that may select the pods of p, unless such a policy may allow an https URL.
-func (a *analysis) denyingEgress(namespace string, p podpolicy.Policy, u *url.URL) (name string) {
+func (x *checker) denyingEgress(namespace string, p podpolicy.Policy, u *url.URL) (name string) {
 	port, _ := strconv.Atoi(cmp.Or(u.Port(), "443")) // a URL's port has only digits
 	mayAllow := func(d mesh.Outside) bool {
 		return d.Matches(u.Hostname(), uint32(port)) || !d.IsName() && (d.Port == 0 || d.Port == uint32(port))
 	}
-	for _, egress := range a.podPolicies(object.EgressPolicy, namespace, standInDomain) {
+	for _, egress := range x.Policies(object.EgressPolicy, namespace) {
 		switch {
 		case !mayOverlap(p.Selector, egress.Selector):
 		case slices.ContainsFunc(egress.Outside, mayAllow):

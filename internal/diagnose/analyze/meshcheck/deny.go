@@ -1,4 +1,4 @@
-package analyze
+package meshcheck
 
 import (
 	"regexp"
@@ -12,10 +12,10 @@ import (
 )
 
 // lintShadowedRules reports the Allow rules of a policy whose calls all match one of its Deny rules.
-func (a *analysis) lintShadowedRules(k object.Key, p podpolicy.Policy) {
+func (x *checker) lintShadowedRules(k object.Key, p podpolicy.Policy) {
 	for _, allow := range p.Allow {
 		if i := slices.IndexFunc(p.Deny, func(deny mesh.Rule) bool { return deny.Check == nil && denyCovers(deny, allow) }); i >= 0 {
-			a.report(k, code.AccessShadowed, RulePath(allow), "the rule allows nothing, because the Deny rule %s matches all its calls and takes precedence; narrow or remove that rule", RulePath(p.Deny[i]))
+			x.report(k, code.AccessShadowed, RulePath(allow), "the rule allows nothing, because the Deny rule %s matches all its calls and takes precedence; narrow or remove that rule", RulePath(p.Deny[i]))
 		}
 	}
 }
@@ -76,14 +76,14 @@ func samplePaths(patterns []mesh.PathPattern) (paths []string) {
 }
 
 // lintRollback reports the Deny rules whose calls a policy in the short form would allow under version 0.2.0.
-func (a *analysis) lintRollback(k object.Key, p podpolicy.Policy) {
-	for _, other := range a.podPolicies(k.Kind, k.Namespace, standInDomain) {
+func (x *checker) lintRollback(k object.Key, p podpolicy.Policy) {
+	for _, other := range x.Policies(k.Kind, k.Namespace) {
 		if len(other.Allow) == 0 || RulePath(other.Allow[0]) != "spec.allow[0]" || !mayOverlap(p.Selector, other.Selector) {
 			continue
 		}
 		for _, deny := range p.Deny {
 			if slices.ContainsFunc(other.Allow, func(allow mesh.Rule) bool { return shareCalls(allow, deny) }) {
-				a.report(k, code.AccessRollback, RulePath(deny), "AccessPolicy %s may select the same pods and uses the short form allow, so it would allow calls that this rule denies after a rollback to 0.2.0; rewrite it with rules", other.Name)
+				x.report(k, code.AccessRollback, RulePath(deny), "AccessPolicy %s may select the same pods and uses the short form allow, so it would allow calls that this rule denies after a rollback to 0.2.0; rewrite it with rules", other.Name)
 			}
 		}
 	}

@@ -1,7 +1,6 @@
-package analyze
+package meshcheck
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,21 +12,21 @@ import (
 )
 
 // lintDenyOnly reports a policy that makes permissive pods strict, although it only denies some calls.
-func (a *analysis) lintDenyOnly(n *meshNamespace, p podpolicy.Policy) {
+func (x *checker) lintDenyOnly(n *meshNamespace, p podpolicy.Policy) {
 	intended := slices.ContainsFunc(n.policies, func(o podpolicy.Policy) bool {
 		return (o.Isolates || len(o.Plaintext) > 0) && (p.Audit || !o.Audit) && mayOverlap(o.Selector, p.Selector)
 	})
 	if len(p.Deny) > 0 && !intended && !n.strict && n.byDefault != mesh.DefaultDeny {
-		a.report(n.policyKey(p), code.DenyRefusesPlaintext, "spec.rules",
+		x.report(n.policyKey(p), code.DenyRefusesPlaintext, "spec.rules",
 			"the policy has only Deny rules, but enforcing it also refuses callers outside the mesh on all ports of its pods; list the ports that they need in plaintextPorts")
 	}
 }
 
 // lintPlaintextPorts reports the entries of a policy that open nothing, or that bypass a Deny rule.
-func (a *analysis) lintPlaintextPorts(n *meshNamespace, p podpolicy.Policy) {
+func (x *checker) lintPlaintextPorts(n *meshNamespace, p podpolicy.Policy) {
 	k := n.policyKey(p)
 	if p.PlaintextForbidden {
-		a.report(k, code.PlaintextClosed, "spec.plaintextPorts", "%s", report.PlaintextForbidden)
+		x.report(k, code.PlaintextClosed, "spec.plaintextPorts", "%s", report.PlaintextForbidden)
 	}
 	if len(p.Plaintext) == 0 {
 		return
@@ -35,9 +34,9 @@ func (a *analysis) lintPlaintextPorts(n *meshNamespace, p podpolicy.Policy) {
 	check := func(sum podpolicy.Access, severity code.Severity, pods string) {
 		for _, e := range sum.PlaintextOf(p.Name) {
 			if e.Closed != "" {
-				a.reportAs(k, code.PlaintextClosed, severity, RulePath(e.Rule), "does not open port %d%s: %s", e.Port(), pods, e.Closed)
+				x.reportAs(k, code.PlaintextClosed, severity, RulePath(e.Rule), "does not open port %d%s: %s", e.Port(), pods, e.Closed)
 			} else if e.Bypassed != "" {
-				a.report(k, code.PlaintextBypass, RulePath(e.Rule),
+				x.report(k, code.PlaintextBypass, RulePath(e.Rule),
 					"a caller that AccessPolicy %s denies can reach port %d%s in plaintext from these CIDRs; make sure that they exclude its addresses", e.Bypassed, e.Port(), pods)
 			}
 		}
@@ -48,7 +47,7 @@ func (a *analysis) lintPlaintextPorts(n *meshNamespace, p podpolicy.Policy) {
 	}
 	if len(selected) == 0 {
 		others := slices.DeleteFunc(slices.Clone(n.policies), func(o podpolicy.Policy) bool { return !mayOverlap(o.Selector, p.Selector) })
-		check(podpolicy.SumAccess(others, n.byDefault, standInDomain), code.Warning, " of the pods that both apply to")
+		check(podpolicy.SumAccess(others, n.byDefault, TrustDomain), code.Warning, " of the pods that both apply to")
 	}
 }
 
@@ -59,11 +58,11 @@ type obstacle struct {
 }
 
 // lintOutsideCall reports a call that fails now, or once the policies in audit mode are enforced.
-func (a *analysis) lintOutsideCall(n *meshNamespace, c outsideCall, scrapers []string) {
-	if !a.joinsMesh(c.pod) {
+func (x *checker) lintOutsideCall(n *meshNamespace, c outsideCall, scrapers []string) {
+	if !x.JoinsMesh(c.pod) {
 		return
 	}
-	check := func(policies []podpolicy.Policy, _ *mesh.Rules) obstacle { return a.plaintextObstacle(c, policies) }
+	check := func(policies []podpolicy.Policy, _ *mesh.Rules) obstacle { return x.plaintextObstacle(c, policies) }
 	if c.code == code.CutsOffScraper && len(scrapers) > 0 {
 		c.client = "the Prometheus in the mesh"
 		check = func(_ []podpolicy.Policy, rules *mesh.Rules) obstacle { return scraperObstacle(c, rules, scrapers) }
@@ -78,18 +77,18 @@ func (a *analysis) lintOutsideCall(n *meshNamespace, c outsideCall, scrapers []s
 	}
 	switch {
 	case now.certain, now.fix != "" && !later.certain:
-		a.reportObstacle(n, c, now, sum.Enforced)
+		x.reportObstacle(n, c, now, sum.Enforced)
 	case later.fix != "":
-		a.reportObstacle(n, c, later, slices.DeleteFunc(sum.Audited, func(p podpolicy.Policy) bool { return !p.Audit }))
+		x.reportObstacle(n, c, later, slices.DeleteFunc(sum.Audited, func(p podpolicy.Policy) bool { return !p.Audit }))
 	}
 }
 
 const unknownPort = "the input has no pod that gives the number of that port"
 
 // plaintextObstacle checks a call to a strict pod with resolved policies.
-func (a *analysis) plaintextObstacle(c outsideCall, policies []podpolicy.Policy) obstacle {
+func (x *checker) plaintextObstacle(c outsideCall, policies []podpolicy.Policy) obstacle {
 	o := obstacle{certain: true, fix: "list the port in the plaintextPorts of an AccessPolicy"}
-	if a.c.NoPlaintextPorts {
+	if x.NoPlaintextPorts {
 		o.fix = "the Helm value mesh.allowPlaintextPorts is false, so the caller must join the mesh, or the pods must leave it"
 	}
 	for _, p := range policies {
@@ -130,7 +129,7 @@ func scraperObstacle(c outsideCall, rules *mesh.Rules, identities []string) obst
 }
 
 // reportObstacle reports at the first of the responsible policies, or else at the Namespace.
-func (a *analysis) reportObstacle(n *meshNamespace, c outsideCall, o obstacle, policies []podpolicy.Policy) {
+func (x *checker) reportObstacle(n *meshNamespace, c outsideCall, o obstacle, policies []podpolicy.Policy) {
 	k, subject := object.Key{Kind: object.Namespace, Name: n.name}, "strict mode"
 	if len(policies) > 0 {
 		subject = "the default access"
@@ -146,5 +145,5 @@ func (a *analysis) reportObstacle(n *meshNamespace, c outsideCall, o obstacle, p
 		severity, verb = code.Warning, "refuses"
 	}
 	message := fmt.Sprintf("%s %s the calls of %s to the pods' port %s, which %s configures; %s", subject, verb, c.client, c.port.String(), c.cause, o.fix)
-	a.add(cmp.Or(a.documents[k], &Document{Key: k}), Finding{Code: c.code, Severity: severity, Message: message})
+	x.reportAs(k, c.code, severity, "", "%s", message)
 }

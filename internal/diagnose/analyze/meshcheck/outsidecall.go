@@ -1,4 +1,4 @@
-package analyze
+package meshcheck
 
 import (
 	"cmp"
@@ -15,7 +15,11 @@ import (
 	"aether.io/aether/internal/model/object"
 )
 
-const scrapeAnnotation, scrapePortAnnotation = "prometheus.io/scrape", "prometheus.io/port"
+// The annotations that ask a Prometheus to scrape a pod or a Service.
+const (
+	ScrapeAnnotation     = "prometheus.io/scrape"
+	ScrapePortAnnotation = "prometheus.io/port"
+)
 
 // Caller is a target of an object that makes the API server or a Prometheus call pods.
 type Caller struct {
@@ -86,7 +90,7 @@ func scrapeFor(cause object.Key) outsideCall {
 }
 
 func annotatedPort(annotations map[string]string) (port intstr.IntOrString, scraped bool) {
-	return intstr.Parse(cmp.Or(annotations[scrapePortAnnotation], "0")), annotations[scrapeAnnotation] == "true"
+	return intstr.Parse(cmp.Or(annotations[ScrapePortAnnotation], "0")), annotations[ScrapeAnnotation] == "true"
 }
 
 func isUnset(port intstr.IntOrString) bool { return port.IntVal == 0 && port.StrVal == "" }
@@ -123,15 +127,15 @@ func (c outsideCall) toPod(pod *corev1.Pod, port intstr.IntOrString) (calls []ou
 }
 
 // meshedScrapers returns the identities of the pods that run a known scraper. It is empty if one is outside the mesh.
-func (a *analysis) meshedScrapers(namespaces []*meshNamespace) (identities []string) {
-	for _, w := range slices.Concat(a.workloads, a.c.Pods) {
+func (x *checker) meshedScrapers(namespaces []*meshNamespace) (identities []string) {
+	for _, w := range slices.Concat(x.Templates, x.Pods) {
 		if !slices.ContainsFunc(w.Pod.Spec.Containers, isScraper) {
 			continue
 		}
-		if !a.joinsMesh(w.Pod) || !slices.ContainsFunc(namespaces, func(n *meshNamespace) bool { return n.name == w.Owner.Namespace }) {
+		if !x.JoinsMesh(w.Pod) || !slices.ContainsFunc(namespaces, func(n *meshNamespace) bool { return n.name == w.Owner.Namespace }) {
 			return nil
 		}
-		identities = append(identities, mesh.Identity(standInDomain, w.Pod))
+		identities = append(identities, mesh.Identity(TrustDomain, w.Pod))
 	}
 	return identities
 }

@@ -1,4 +1,4 @@
-package analyze
+package meshcheck
 
 import (
 	"net/netip"
@@ -22,16 +22,11 @@ func MayLeadOutside(s *corev1.Service) bool {
 		s.Namespace+"/"+s.Name != mesh.APIService
 }
 
-// OutsideEndpoints returns the endpoints of a Service that refer to no pod or node, by the name of their TCP port.
-// It returns nil if the input has no EndpointSlice of the Service.
-func (t *Translation) OutsideEndpoints(s *corev1.Service) map[string][]netip.AddrPort {
-	return t.analysis.outsideEndpoints()[key.Name{Namespace: s.Namespace, Name: s.Name}]
-}
-
-func (a *analysis) outsideEndpoints() map[key.Name]map[string][]netip.AddrPort {
+// OutsideEndpoints returns the endpoints that refer to no pod or node, by their Service and the name of their TCP port.
+func OutsideEndpoints(objects map[object.Key]object.Object) map[key.Name]map[string][]netip.AddrPort {
 	found := map[key.Name]map[string][]netip.AddrPort{}
-	for k, d := range a.documents {
-		slice, is := d.Object.(*discoveryv1.EndpointSlice)
+	for k, o := range objects {
+		slice, is := o.(*discoveryv1.EndpointSlice)
 		if !is {
 			continue
 		}
@@ -64,17 +59,17 @@ func unreferencedEndpoints(slice *discoveryv1.EndpointSlice, port discoveryv1.En
 
 // outsideServices returns the outside endpoints by Service. Without EndpointSlices in the input, a Service gets an
 // invalid address, which no CIDR has.
-func (a *analysis) outsideServices() map[string][]netip.AddrPort {
-	found, endpoints := map[string][]netip.AddrPort{}, a.outsideEndpoints()
-	for k, d := range a.documents {
-		if s, is := d.Object.(*corev1.Service); !is || !MayLeadOutside(s) {
+func (x *checker) outsideServices() map[string][]netip.AddrPort {
+	found, endpoints := map[string][]netip.AddrPort{}, OutsideEndpoints(x.Written)
+	for k, o := range x.Written {
+		if s, is := o.(*corev1.Service); !is || !MayLeadOutside(s) {
 			continue
 		}
 		name := key.NameOf(k)
 		for _, list := range endpoints[name] {
 			found[name.String()] = append(found[name.String()], list...)
 		}
-		if endpoints[name] == nil && (!a.c.Live || !a.c.Lists(object.EndpointSlice, name.Namespace)) {
+		if endpoints[name] == nil && (!x.Live || !x.Lists(object.EndpointSlice, name.Namespace)) {
 			found[name.String()+" (endpoints unknown)"] = []netip.AddrPort{{}}
 		}
 	}
@@ -82,16 +77,16 @@ func (a *analysis) outsideServices() map[string][]netip.AddrPort {
 }
 
 // lintOutsideServices reports the Services that checkServiceEndpoints would close for the pods of each EgressPolicy.
-func (a *analysis) lintOutsideServices() {
-	services := a.outsideServices()
-	if len(services) == 0 || a.c.Mesh == MeshDisabled {
+func (x *checker) lintOutsideServices() {
+	services := x.outsideServices()
+	if len(services) == 0 || x.Disabled {
 		return
 	}
-	for _, k := range key.Sorted(a.documents, object.Key.Compare) {
-		if k.Kind != object.EgressPolicy || a.documents[k].Object == nil || a.outsideMesh(k.Namespace) {
+	for _, k := range key.Sorted(x.Written, object.Key.Compare) {
+		if k.Kind != object.EgressPolicy || x.Written[k] == nil || x.OutsideMesh(k.Namespace) {
 			continue
 		}
-		sum := a.certainEgress(k)
+		sum := x.certainEgress(k)
 		if sum.Boundary.CheckEndpoints {
 			continue
 		}
@@ -104,15 +99,15 @@ func (a *analysis) lintOutsideServices() {
 		}
 		slices.Sort(open)
 		if len(open) > 0 {
-			a.report(k, code.EgressThroughService, "spec", "the selected pods reach unlisted endpoints through these Services without a selector: %s; set checkServiceEndpoints", report.Abbreviate(open))
+			x.report(k, code.EgressThroughService, "spec", "the selected pods reach unlisted endpoints through these Services without a selector: %s; set checkServiceEndpoints", report.Abbreviate(open))
 		}
 	}
 }
 
 // certainEgress sums an EgressPolicy and those of the same mode that select its whole namespace.
-func (a *analysis) certainEgress(k object.Key) *mesh.Egress {
-	own := compilePodPolicy(a.documents[k], standInDomain)
-	sum := podpolicy.SumEgress(slices.DeleteFunc(a.podPolicies(k.Kind, k.Namespace, standInDomain), func(p podpolicy.Policy) bool {
+func (x *checker) certainEgress(k object.Key) *mesh.Egress {
+	own := podpolicy.Compile(x.Written[k], "", TrustDomain)
+	sum := podpolicy.SumEgress(slices.DeleteFunc(x.Policies(k.Kind, k.Namespace), func(p podpolicy.Policy) bool {
 		return p.Name != own.Name && (p.Audit != own.Audit || !p.Selector.Empty())
 	}))
 	if own.Audit {

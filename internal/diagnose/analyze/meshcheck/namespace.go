@@ -1,4 +1,4 @@
-package analyze
+package meshcheck
 
 import (
 	"cmp"
@@ -27,33 +27,29 @@ type meshNamespace struct {
 }
 
 // lintSelectedPods checks the effect of policies on the pods of the input, and on their callers outside the mesh.
-func (a *analysis) lintSelectedPods(documents []Document) {
-	if a.c.Mesh == MeshDisabled {
+func (x *checker) lintSelectedPods() {
+	if x.Disabled {
 		return
 	}
-	callers := slices.Clone(a.c.Callers)
-	for i := range documents {
-		callers = append(callers, documents[i].Callers...)
-	}
-	namespaces := a.meshNamespaces()
-	scrapers := a.meshedScrapers(namespaces)
+	namespaces := x.meshNamespaces()
+	scrapers := x.meshedScrapers(namespaces)
 	for _, n := range namespaces {
-		a.lintSelectors(n, object.AccessPolicy, n.policies)
-		a.lintSelectors(n, object.EgressPolicy, a.podPolicies(object.EgressPolicy, n.name, standInDomain))
-		if !a.c.Lists(object.AccessPolicy, n.name) || len(n.policies) == 0 && !n.strict && n.byDefault == mesh.DefaultAllow {
+		x.lintSelectors(n, object.AccessPolicy, n.policies)
+		x.lintSelectors(n, object.EgressPolicy, x.Policies(object.EgressPolicy, n.name))
+		if !x.Lists(object.AccessPolicy, n.name) || len(n.policies) == 0 && !n.strict && n.byDefault == mesh.DefaultAllow {
 			continue
 		}
 		for _, p := range n.policies {
-			a.lintDenyOnly(n, p)
-			a.lintPlaintextPorts(n, p)
+			x.lintDenyOnly(n, p)
+			x.lintPlaintextPorts(n, p)
 		}
-		for _, c := range n.outsideCalls(callers) {
-			a.lintOutsideCall(n, c, scrapers)
+		for _, c := range n.outsideCalls(x.Callers) {
+			x.lintOutsideCall(n, c, scrapers)
 		}
 	}
 }
 
-func (a *analysis) meshNamespaces() (list []*meshNamespace) {
+func (x *checker) meshNamespaces() (list []*meshNamespace) {
 	all, hasPolicy := map[string]*meshNamespace{}, map[string]bool{}
 	get := func(name string) *meshNamespace {
 		if all[name] == nil {
@@ -61,40 +57,28 @@ func (a *analysis) meshNamespaces() (list []*meshNamespace) {
 		}
 		return all[name]
 	}
-	for _, w := range slices.Concat(a.workloads, a.c.Pods) {
+	for _, w := range slices.Concat(x.Templates, x.Pods) {
 		n := get(w.Owner.Namespace)
 		n.pods = append(n.pods, w)
 	}
-	for k, d := range a.documents {
+	for k, o := range x.Written {
 		n := get(k.Namespace)
 		hasPolicy[n.name] = hasPolicy[n.name] || k.Kind == object.AccessPolicy || k.Kind == object.EgressPolicy
-		if s, is := d.Object.(*corev1.Service); is && len(s.Spec.Selector) > 0 && s.Spec.Type != corev1.ServiceTypeExternalName {
+		if s, is := o.(*corev1.Service); is && len(s.Spec.Selector) > 0 && s.Spec.Type != corev1.ServiceTypeExternalName {
 			n.services = append(n.services, s)
 		}
 	}
 	for name, n := range all {
-		if name == "" || a.outsideMesh(name) || !hasPolicy[name] && !a.mayHaveMeshedPods(name) {
+		if name == "" || x.OutsideMesh(name) || !hasPolicy[name] && !x.MayHaveMeshedPods(name) {
 			continue
 		}
-		labels := a.labelsOfNamespace(name)
+		labels := x.NamespaceLabels(name)
 		n.strict = mesh.IsStrict(labels)
-		n.byDefault = cmp.Or(mesh.DefaultAccessOf(labels), a.c.DefaultAccess, mesh.DefaultAllow)
-		n.policies = a.podPolicies(object.AccessPolicy, name, standInDomain)
+		n.byDefault = cmp.Or(mesh.DefaultAccessOf(labels), x.DefaultAccess, mesh.DefaultAllow)
+		n.policies = x.Policies(object.AccessPolicy, name)
 		list = append(list, n)
 	}
 	return list
-}
-
-func (a *analysis) labelsOfNamespace(name string) map[string]string {
-	if o := a.objects[object.Key{Kind: object.Namespace, Name: name}]; o != nil {
-		return o.GetLabels()
-	}
-	return nil
-}
-
-// joinsMesh reports whether a pod is in the mesh if its namespace is.
-func (a *analysis) joinsMesh(pod *corev1.Pod) bool {
-	return mesh.Policy{ExcludedRuntimeClasses: a.c.ExcludedRuntimeClasses}.ExcludeInManagedNamespace(pod) == ""
 }
 
 func (n *meshNamespace) policyKey(p podpolicy.Policy) object.Key {
@@ -104,7 +88,7 @@ func (n *meshNamespace) policyKey(p podpolicy.Policy) object.Key {
 // access returns the sum of the policies of a pod.
 func (n *meshNamespace) access(labels map[string]string) podpolicy.Access {
 	selecting := slices.DeleteFunc(slices.Clone(n.policies), func(p podpolicy.Policy) bool { return !p.Selects(labels) })
-	return podpolicy.SumAccess(selecting, n.byDefault, standInDomain)
+	return podpolicy.SumAccess(selecting, n.byDefault, TrustDomain)
 }
 
 // podsOf returns the pods of a Service. If the input has none, a pod without containers has the labels of the selector.
@@ -121,17 +105,17 @@ func (n *meshNamespace) podsOf(s *corev1.Service) (pods []*corev1.Pod) {
 }
 
 // lintSelectors reports the policies that select no pod. Files are checked only if they have a workload of the namespace.
-func (a *analysis) lintSelectors(n *meshNamespace, kind object.Kind, policies []podpolicy.Policy) {
+func (x *checker) lintSelectors(n *meshNamespace, kind object.Kind, policies []podpolicy.Policy) {
 	missing, known := "pod template in the input", len(n.pods) > 0
-	if a.c.Live {
-		missing, known = "pod", a.c.PodsListed && a.c.Lists(object.Pod, n.name)
+	if x.Live {
+		missing, known = "pod", x.PodsListed && x.Lists(object.Pod, n.name)
 	}
 	for _, p := range policies {
 		selects := slices.ContainsFunc(n.pods, func(w Workload) bool { return p.Selects(w.Pod.Labels) }) ||
-			!a.c.Live && slices.ContainsFunc(n.services, func(s *corev1.Service) bool { return p.Selects(s.Spec.Selector) })
+			!x.Live && slices.ContainsFunc(n.services, func(s *corev1.Service) bool { return p.Selects(s.Spec.Selector) })
 		k := object.Key{Kind: kind, Namespace: n.name, Name: p.Name}
-		if known && !selects && !p.Selector.Empty() && p.Problem == "" && !isConvertedDenial(a.objects[k]) {
-			a.report(k, code.PolicySelectsNoPod, "spec.podSelector", "namespace %s has no %s that matches %q, so the policy restricts nothing; check the labels", n.name, missing, p.Selector)
+		if known && !selects && !p.Selector.Empty() && p.Problem == "" && !isConvertedDenial(x.Objects[k]) {
+			x.report(k, code.PolicySelectsNoPod, "spec.podSelector", "namespace %s has no %s that matches %q, so the policy restricts nothing; check the labels", n.name, missing, p.Selector)
 		}
 	}
 }

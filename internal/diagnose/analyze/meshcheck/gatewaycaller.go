@@ -1,4 +1,4 @@
-package analyze
+package meshcheck
 
 import (
 	"cmp"
@@ -7,44 +7,39 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/object"
-	"aether.io/aether/internal/model/scope"
-	"aether.io/aether/internal/routing/infra"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/podpolicy"
 )
 
 // lintGatewayCallers reports the routes that send a Gateway's requests to Services whose pods deny them.
-func (a *analysis) lintGatewayCallers() {
-	if a.c.Mesh == MeshDisabled || !a.listed(object.AccessPolicy) {
+func (x *checker) lintGatewayCallers() {
+	if x.Disabled || x.isUnlisted(object.AccessPolicy) {
 		return
 	}
 	policies := map[string][]podpolicy.Policy{}
-	for k := range a.documents {
+	for k := range x.Written {
 		if k.Kind == object.AccessPolicy && policies[k.Namespace] == nil {
-			policies[k.Namespace] = a.podPolicies(k.Kind, k.Namespace, standInDomain)
+			policies[k.Namespace] = x.Policies(k.Kind, k.Namespace)
 		}
 	}
-	for _, ref := range a.refs {
-		s, is := a.objects[ref.To].(*corev1.Service)
-		if ref.Parent || ref.UDP || !is || a.stubs[ref.To] || len(s.Spec.Selector) == 0 || a.outsideMesh(s.Namespace) {
+	for _, ref := range x.Backends {
+		s, is := x.Objects[ref.To].(*corev1.Service)
+		if !is || x.Stubs[ref.To] || len(s.Spec.Selector) == 0 || x.OutsideMesh(s.Namespace) {
 			continue
 		}
-		for _, need := range a.statuses[ref.From].Requirements {
-			if proxies, is := a.proxyAccount(need.Scope); is {
-				a.lintGatewayCaller(ref, s, proxies, policies[s.Namespace])
-			}
+		for _, proxies := range ref.Proxies {
+			x.lintGatewayCaller(ref, s, proxies, policies[s.Namespace])
 		}
 	}
 }
 
-func (a *analysis) lintGatewayCaller(ref reference, s *corev1.Service, proxies key.Name, policies []podpolicy.Policy) {
-	byDefault := a.c.DefaultAccess
-	if o := a.objects[object.Key{Kind: object.Namespace, Name: s.Namespace}]; o != nil {
+func (x *checker) lintGatewayCaller(ref Backend, s *corev1.Service, proxies key.Name, policies []podpolicy.Policy) {
+	byDefault := x.DefaultAccess
+	if o := x.Objects[object.Key{Kind: object.Namespace, Name: s.Namespace}]; o != nil {
 		byDefault = cmp.Or(mesh.DefaultAccessOf(o.GetLabels()), byDefault)
 	}
 	pods := labels.SelectorFromValidatedSet(s.Spec.Selector)
@@ -53,16 +48,16 @@ func (a *analysis) lintGatewayCaller(ref reference, s *corev1.Service, proxies k
 	}
 	enforced := slices.DeleteFunc(slices.Clone(policies), func(p podpolicy.Policy) bool { return p.Audit })
 	if why := gatewayDenial(s, proxies, enforced, byDefault == mesh.DefaultDeny); why != "" {
-		a.report(ref.From, code.AccessGateway, ref.Path, "%s", why)
+		x.report(ref.From, code.AccessGateway, ref.Path, "%s", why)
 	} else if why := gatewayDenial(s, proxies, policies, byDefault == mesh.DefaultAudit); why != "" {
-		a.reportAs(ref.From, code.AccessGateway, code.Info, ref.Path, "the requests pass only because of audit mode: %s", why)
+		x.reportAs(ref.From, code.AccessGateway, code.Info, ref.Path, "the requests pass only because of audit mode: %s", why)
 	}
 }
 
 // gatewayDenial returns why policies deny all calls from proxies to a Service, or "". For Allow rules it ignores
 // selectors and ports, because pods have labels that their Service does not name.
 func gatewayDenial(s *corev1.Service, proxies key.Name, policies []podpolicy.Policy, isolated bool) string {
-	identity, allowed := mesh.AccountIdentity(standInDomain, proxies.Namespace, proxies.Name), false
+	identity, allowed := mesh.AccountIdentity(TrustDomain, proxies.Namespace, proxies.Name), false
 	for _, p := range policies {
 		allowed = allowed || slices.ContainsFunc(p.Allow, func(r mesh.Rule) bool {
 			return mesh.Rule{Principals: r.Principals, NotPrincipals: r.NotPrincipals}.Matches(mesh.Call{Identity: identity}, false)
@@ -97,23 +92,4 @@ func opensTargetPort(p podpolicy.Policy, s *corev1.Service) bool {
 		}
 	}
 	return len(s.Spec.Ports) > 0
-}
-
-// ProxyAccount returns the ServiceAccount of a Gateway's proxies, or false if it has none.
-func (t *Translation) ProxyAccount(gateway key.Name) (key.Name, bool) {
-	for _, need := range t.analysis.statuses[gateway.Object(object.Gateway)].Requirements {
-		if account, is := t.analysis.proxyAccount(need.Scope); is {
-			return account, true
-		}
-	}
-	return key.Name{}, false
-}
-
-// proxyAccount returns the ServiceAccount of a scope's gateway proxies.
-func (a *analysis) proxyAccount(s scope.Scope) (key.Name, bool) {
-	namespace, name, _ := s.GatewayName()
-	if gw, is := a.objects[object.Key{Kind: object.Gateway, Namespace: namespace, Name: name}].(*gatewayv1.Gateway); is {
-		return key.Name{Namespace: namespace, Name: infra.ServiceAccountName(key.Name{Namespace: namespace, Name: name}, string(gw.Spec.GatewayClassName))}, true
-	}
-	return key.Name{Namespace: a.c.ReleaseNamespace, Name: infra.SharedProxyAccount}, s.IsSharedPool()
 }

@@ -1,4 +1,4 @@
-package analyze
+package meshcheck
 
 import (
 	"fmt"
@@ -14,17 +14,17 @@ import (
 	"aether.io/aether/internal/routing/podpolicy"
 )
 
-func (a *analysis) lintEgressPolicy(k object.Key, o *configv1.EgressPolicy) {
-	p, effective := a.lintPodPolicy(k, "reach every destination")
+func (x *checker) lintEgressPolicy(k object.Key, o *configv1.EgressPolicy) {
+	p, effective := x.lintPodPolicy(k, "reach every destination")
 	if !effective {
 		return
 	}
 	for i, rule := range o.Spec.Allow {
-		a.lintWildcard(k, fmt.Sprintf("spec.allow[%d]", i), rule)
+		x.lintWildcard(k, fmt.Sprintf("spec.allow[%d]", i), rule)
 	}
-	for _, w := range a.workloads {
+	for _, w := range x.Templates {
 		if w.Pod.Namespace == k.Namespace && len(w.Pod.Spec.HostAliases) > 0 && p.Selects(w.Pod.Labels) {
-			a.lintHostAliases(k, p, w)
+			x.lintHostAliases(k, p, w)
 		}
 	}
 }
@@ -34,7 +34,7 @@ func namelessProtocol(port int32) string {
 	return map[int32]string{389: "LDAP", 445: "SMB", 1433: "SQL Server", 1521: "Oracle", 1883: "MQTT", 2049: "NFS", 5432: "PostgreSQL", 5439: "Redshift", 5672: "AMQP", 6432: "PostgreSQL", 26257: "CockroachDB"}[port]
 }
 
-func (a *analysis) lintWildcard(k object.Key, path string, rule configv1.EgressRule) {
+func (x *checker) lintWildcard(k object.Key, path string, rule configv1.EgressRule) {
 	i := slices.IndexFunc(rule.Hostnames, func(h configv1.EgressHostname) bool { return mesh.Outside{Host: string(h)}.IsWildcard() })
 	if i < 0 || rule.Match == configv1.EgressMatchAddress {
 		return
@@ -42,23 +42,23 @@ func (a *analysis) lintWildcard(k object.Key, path string, rule configv1.EgressR
 	for j, port := range rule.Ports {
 		field := fmt.Sprintf("%s.ports[%d]", path, j)
 		if mesh.IsAddressPort(uint32(port)) {
-			a.report(k, code.EgressWildcard, field, "%s matches no connection to port %d, at which Envoy reads no name; set match: Address", rule.Hostnames[i], port)
+			x.report(k, code.EgressWildcard, field, "%s matches no connection to port %d, at which Envoy reads no name; set match: Address", rule.Hostnames[i], port)
 		} else if protocol := namelessProtocol(port); protocol != "" {
-			a.report(k, code.EgressWildcard, field, "%s does not match %s at port %d, whose connections usually start without a name; set match: Address", rule.Hostnames[i], protocol, port)
+			x.report(k, code.EgressWildcard, field, "%s does not match %s at port %d, whose connections usually start without a name; set match: Address", rule.Hostnames[i], protocol, port)
 		}
 	}
 }
 
-func (a *analysis) lintHostAliases(k object.Key, p podpolicy.Policy, w Workload) {
+func (x *checker) lintHostAliases(k object.Key, p podpolicy.Policy, w Workload) {
 	all := &mesh.Egress{}
-	for _, other := range a.podPolicies(k.Kind, k.Namespace, standInDomain) {
+	for _, other := range x.Policies(k.Kind, k.Namespace) {
 		if other.Audit == p.Audit && other.Selects(w.Pod.Labels) {
 			all.Allow = append(all.Allow, other.Outside...)
 		}
 	}
 	for _, alias := range w.Pod.Spec.HostAliases {
 		if name := overriddenName(alias, p.Outside, all); name != "" {
-			a.report(k, code.EgressHostAlias, "spec.allow", "hostAliases of %s gives %q the address %s, but the policy allows only the addresses in DNS; list that address in cidrs", w.Owner, name, alias.IP)
+			x.report(k, code.EgressHostAlias, "spec.allow", "hostAliases of %s gives %q the address %s, but the policy allows only the addresses in DNS; list that address in cidrs", w.Owner, name, alias.IP)
 		}
 	}
 }
