@@ -212,10 +212,12 @@ func Translate(c Config, documents []Document) (*Translation, error) {
 	c.Complete = c.Complete || c.Live
 	a := newAnalysis(c, documents)
 	a.reportUnlisted()
-	if err := a.readControllers(); err != nil {
+	controllers, err := a.findControllers()
+	if err != nil {
 		return nil, err
 	}
-	a.lintServedClasses()
+	a.controllers = controllers
+	a.lintIngresses()
 	a.assumeGatewayClasses()
 	a.readReferences()
 	a.compileRoutes()

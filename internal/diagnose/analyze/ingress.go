@@ -6,24 +6,28 @@ import (
 	"slices"
 	"strings"
 
+	networkingv1 "k8s.io/api/networking/v1"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/diagnose/analyze/ingresscheck"
+	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/ingress"
 	"aether.io/aether/internal/routing/ingress/nginx"
 	"aether.io/aether/internal/routing/report"
 )
 
 // Verdict compares how Aether serves an Ingress with how the controller of its dialect does.
-type Verdict string
+type Verdict = ingresscheck.Verdict
 
-// Values of Verdict. They appear in JSON output and must not change.
+// Values of Verdict.
 const (
-	Identical   Verdict = "identical"
-	Different   Verdict = "different"
-	Unsupported Verdict = "unsupported"
-	Unknown     Verdict = "unknown" // only for a controller
+	Identical   = ingresscheck.Identical
+	Different   = ingresscheck.Different
+	Unsupported = ingresscheck.Unsupported
+	Unknown     = ingresscheck.Unknown // only for a controller
 )
 
 // VerdictCounts holds the number of Ingresses with each verdict.
@@ -72,36 +76,29 @@ func (a *analysis) lintExternalNames() {
 	}
 	allowed := maps.Clone(a.statuses)
 	for _, s := range a.apply(deny).Statuses {
-		for _, cause := range s.Causes {
-			matters := verdictOf(cause) == Unsupported || cause.Reason == report.ReasonBehaviorDiffers // a mirror gives the latter
-			if s.Key.Kind == object.Ingress && matters && !slices.Contains(allowed[s.Key].Causes, cause) {
-				a.reportDifference(s.Key, code.IngressExternalName, cause.Path, "the proxy must connect to an external name; set spec.backends.allowExternalNames to true in the GatewayParameters")
-			}
+		if s.Key.Kind == object.Ingress {
+			a.addIngressFindings(ingresscheck.ExternalNames(s.Key, allowed[s.Key].Causes, s.Causes))
 		}
 	}
 	a.apply(restore)
 }
 
-// reportDifference records a finding that keeps an Ingress from being identical.
-func (a *analysis) reportDifference(k object.Key, id code.ID, path, message string) {
-	a.report(k, id, path, "%s", message)
-	if field := shortField(report.Cause{Path: path}); !slices.Contains(a.differences[k], field) {
-		a.differences[k] = append(a.differences[k], field)
+// addIngressFindings records findings of package ingresscheck.
+func (a *analysis) addIngressFindings(list []ingresscheck.Finding) {
+	for _, f := range list {
+		a.findings = append(a.findings, a.locate(f.Object, Finding{Code: f.Code, Severity: a.severity(f.Code), Path: f.Path, Message: f.Message}))
+		if f.Differs {
+			a.differences[f.Object] = append(a.differences[f.Object], f.Path)
+		}
 	}
 }
 
-// verdictOf returns the verdict for an Ingress that has only one cause.
-func verdictOf(c report.Cause) Verdict {
-	switch {
-	case c.Type == string(gatewayv1.RouteConditionAccepted), c.Reason == report.ReasonUnsupportedSetting:
-		return Unsupported
-	case c.Reason == report.ReasonBehaviorDiffers:
-		return Different
-	case c.Reason == string(gatewayv1.RouteReasonBackendNotFound), c.Reason == report.ReasonInvalidCertificate: // any controller has these faults
-	case c.Type == string(gatewayv1.RouteConditionResolvedRefs): // Aether rejects a backend that exists
-		return Unsupported
-	}
-	return Identical
+// lintIngresses reports the problems of classes and controllers. It must precede the creation of stubs.
+func (a *analysis) lintIngresses() {
+	a.addIngressFindings(ingresscheck.Find(ingresscheck.Input{
+		Objects: a.objects, Rejected: a.rejected, Ingresses: a.keysOf(object.Ingress), Parameters: a.keysOf(object.IngressParameters),
+		Controllers: a.controllers, Live: a.c.Live, ClassesListed: a.listed(object.IngressClass),
+	}))
 }
 
 // verdict returns the verdict for an Ingress and the fields that decide it.
@@ -109,30 +106,12 @@ func (a *analysis) verdict(k object.Key) (Verdict, string) {
 	if a.rejected[k] {
 		return Unsupported, "the manifest is invalid"
 	}
-	beyondStatus := map[Verdict][]string{Unsupported: a.lostRestrictions(k), Different: a.differences[k]}
-	for _, v := range []Verdict{Unsupported, Different} {
-		fields := beyondStatus[v]
-		for _, cause := range a.statuses[k].Causes {
-			if field := shortField(cause); verdictOf(cause) == v && !slices.Contains(fields, field) {
-				fields = append(fields, field)
-			}
-		}
-		if len(fields) > 0 {
-			return v, report.Abbreviate(fields)
-		}
+	in := ingresscheck.Ingress{Causes: a.statuses[k].Causes, Differences: a.differences[k]}
+	class := ingress.ClassName(a.objects[k].(*networkingv1.Ingress))
+	if slices.Contains(a.assumedClasses, class) {
+		in.AssumedFrom = ingressnginx.Owner(a.controllers, class)
 	}
-	return Identical, ""
-}
-
-// shortField names the field of a cause. It names an annotation without its prefix.
-func shortField(c report.Cause) string {
-	if c.Type == string(gatewayv1.RouteConditionAccepted) {
-		return "not accepted (" + c.Reason + ")"
-	}
-	if name, isAnnotation := strings.CutPrefix(c.Path, annotationsPath+"["); isAnnotation {
-		return strings.TrimSuffix(name[strings.LastIndex(name, "/")+1:], "]")
-	}
-	return c.Path
+	return in.Verdict()
 }
 
 // verdicts returns the entries of [Translation.Verdicts] for the Ingresses of a namespace, or of all if it is "".

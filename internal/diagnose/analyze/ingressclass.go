@@ -14,6 +14,7 @@ import (
 
 	configv1 "aether.io/aether/api/config/v1"
 	"aether.io/aether/internal/diagnose/analyze/code"
+	"aether.io/aether/internal/diagnose/analyze/ingresscheck"
 	"aether.io/aether/internal/diagnose/ingressnginx"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/ingress"
@@ -74,16 +75,12 @@ func (a *analysis) completeIngressClasses() {
 			note(k, at, "spec.parameters", fmt.Sprintf("the dialect %s and a Gateway with HTTP and HTTPS listeners", a.stubParameters(at, a.c.Assumed).Dialect))
 		}
 		if parameters, is := a.objects[at].(*configv1.IngressParameters); is {
-			if gw := gatewayOf(at, &parameters.Spec); a.mayStub(gw) {
+			if gw := ingresscheck.GatewayOf(at, &parameters.Spec); a.mayStub(gw) {
 				note(at, gw, "spec.gatewayRef", "that it has HTTP and HTTPS listeners for all hosts, and allows external names")
 				a.stubGateway(gw, a.c.Assumed)
 			}
 		}
 	}
-}
-
-func gatewayOf(parameters object.Key, spec *configv1.IngressParametersSpec) object.Key {
-	return object.Key{Kind: object.Gateway, Namespace: parameters.Namespace, Name: string(spec.GatewayRef.Name)}
 }
 
 // assumeIngressClass creates stubs that serve the Ingresses of ingress-nginx, and reports those of other controllers.
@@ -133,7 +130,7 @@ func (a *analysis) stubClass(as Assumption) {
 			Scope: new(networkingv1.IngressClassParametersReferenceScopeNamespace),
 		},
 	}})
-	gw := gatewayOf(at, spec)
+	gw := ingresscheck.GatewayOf(at, spec)
 	on := gw.String()
 	if a.objects[gw] == nil {
 		a.stubGateway(gw, as)
