@@ -10,6 +10,7 @@ import (
 	"aether.io/aether/internal/diagnose/analyze"
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
 )
 
 // anIngress returns an Ingress for shop.example.com. Its annotations have no prefix, and start in line 7.
@@ -156,6 +157,19 @@ func TestOnlyTheDialectIngressNginxHasGeneralDifferences(t *testing.T) {
 		verdicts := translate(t, config(code.Anywhere), anIngress("shop", "aether")+anIngressClass(dialect)).Verdicts
 		if got := len(verdicts[len(verdicts)-1].GeneralDifferences) > 0; got != want {
 			t.Errorf("%s has general differences: got %t, want %t", dialect, got, want)
+		}
+	}
+}
+
+func TestARejectedMirrorNamesItsFault(t *testing.T) {
+	c := config(code.Anywhere)
+	c.Assumed.Gateway.Backends = &configv1.BackendPolicy{AllowExternalNames: new(false)}
+	external := document("v1", "Service", "copy", "type: ExternalName, externalName: copy.example.com")
+	for host, want := range map[string]bool{"copy.example.com": true, "copy.default.svc.cluster.local": true, "localhost": false} {
+		list := run(t, c, anIngress("a", "nginx", "mirror-target: 'http://"+host+"$request_uri'")+external)
+		denied := slices.ContainsFunc(list, func(f analyze.Finding) bool { return f.Fault == condition.ExternalNamesDenied })
+		if denied != want {
+			t.Errorf("%s: got %v", host, list)
 		}
 	}
 }
