@@ -16,12 +16,15 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"aether.io/aether/internal/cli/cause"
 	"aether.io/aether/internal/cli/check"
 	"aether.io/aether/internal/cli/instance"
 	"aether.io/aether/internal/cli/tap"
 	"aether.io/aether/internal/cli/top"
 	"aether.io/aether/internal/diagnose/failure"
+	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing/key"
 )
 
@@ -42,6 +45,7 @@ type Console struct {
 	components *feed[[]Component]
 	checks     *feed[check.Report] // nil in standalone mode
 	objects    *feed[*objectIndex]
+	recovered  *feed[sets.Set[object.Key]] // nil in standalone mode
 	traffic    *feed[*trafficHistory]
 	workloads  feeds[string, Workloads]
 	backends   feeds[key.Name, failure.Backend]
@@ -123,6 +127,10 @@ func (c *Console) startFeeds(spawn spawner) {
 	c.traffic = newFeed(spawn, schedule{what: "live traffic", interval: 2 * time.Second, linger: historyLength, rest: 1}, c.loadTraffic)
 	if s.onCluster() {
 		s.instance.Cluster.WatchCredentials(spawn, c.objects.expire) // no status shows a renewed certificate
+		c.recovered = newFeed(spawn, schedule{what: "the endpoints", interval: 5 * time.Second},
+			func(ctx context.Context, last sets.Set[object.Key]) (sets.Set[object.Key], error) {
+				return c.loadRecovered(ctx, last, s.readiness)
+			})
 		c.checks = newFeed(spawn, schedule{what: "the installation checks", interval: time.Minute, rest: 10}, stateless(s.checks))
 	}
 	c.workloads = feeds[string, Workloads]{limit: maxNamespaces, create: func(namespace string) *feed[Workloads] {

@@ -102,6 +102,7 @@ type objectIndex struct {
 	routes   []trace.RouteSpec
 	services []object.Key // sorted
 	findings []Problem
+	unready  []object.Key                // see unreadyServices
 	blocked  map[object.Key][]object.Key // see trace.Blocked
 	expired  map[object.Key][]object.Key // see expiredByRoute
 	stored   *documentIndex              // empty unless the user may read only one namespace
@@ -118,6 +119,7 @@ func (c *Console) loadObjects(ctx context.Context, _ *objectIndex) (*objectIndex
 		return nil, err
 	}
 	x := &objectIndex{Objects: o, routes: trace.RouteSpecs(o.Translation), findings: newCatalog().problemsOf(o.Translation.Findings)}
+	x.unready = unreadyServices(o.Translation.Findings)
 	x.blocked = trace.Blocked(o.Translation)
 	x.gateways = sync.OnceValue(func() map[object.Key][]trace.ListenerInfo {
 		x.graph.Lock()
@@ -147,6 +149,9 @@ func (c *Console) readObjects(ctx context.Context, p *page, lacks string) *objec
 	o := read(ctx, p, c.objects, lacks)
 	if o == nil {
 		return nil
+	}
+	if c.recovered != nil {
+		c.recovered.want()
 	}
 	noteUnlisted(p, o.Translation.Config)
 	for _, text := range o.Warnings {

@@ -202,6 +202,10 @@ func (s *source) checks(ctx context.Context) (check.Report, error) {
 	return check.Run(ctx, check.Config{Remote: s.instance.Remote, Cache: s.instance.Cluster})
 }
 
+func (s *source) readiness(ctx context.Context, namespace string) (map[string]bool, error) {
+	return workload.ServiceReadiness(ctx, s.instance.Cluster, namespace)
+}
+
 func (s *source) workloads(ctx context.Context, namespace string) (Workloads, error) {
 	list, warnings, err := workload.List(ctx, s.instance, namespace)
 	if err != nil {

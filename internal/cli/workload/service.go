@@ -33,6 +33,12 @@ func ServicePorts(ctx context.Context, i *instance.Instance, s *corev1.Service) 
 
 // UnreadyServices returns the sorted names of the Services whose EndpointSlices have no ready endpoint.
 func UnreadyServices(ctx context.Context, cluster *remote.Installation, namespace string) ([]string, error) {
+	ready, err := ServiceReadiness(ctx, cluster, namespace)
+	return slice.Filter(slices.Sorted(maps.Keys(ready)), func(name string) bool { return !ready[name] }), err
+}
+
+// ServiceReadiness reports for each Service with EndpointSlices whether it has a ready endpoint.
+func ServiceReadiness(ctx context.Context, cluster *remote.Installation, namespace string) (map[string]bool, error) {
 	in := remote.Collection{Resource: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), Namespace: namespace}
 	list, err := remote.Select[discoveryv1.EndpointSlice](ctx, cluster, in, remote.Selector{Labels: discoveryv1.LabelServiceName})
 	ready := map[string]bool{}
@@ -40,5 +46,5 @@ func UnreadyServices(ctx context.Context, cluster *remote.Installation, namespac
 		name := s.Labels[discoveryv1.LabelServiceName]
 		ready[name] = ready[name] || slices.ContainsFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return ptr.Deref(e.Conditions.Ready, true) })
 	}
-	return slice.Filter(slices.Sorted(maps.Keys(ready)), func(name string) bool { return !ready[name] }), err
+	return ready, err
 }

@@ -43,6 +43,7 @@ func (a *analysis) explainBackends() map[object.Key]bool {
 			f.Cause = a.missingBackend(r, f, namespaces[r.To.Name])
 		case found && f.Code == code.NoEndpoints:
 			empty[r.To] = true
+			f.Ref = r.To
 			e, known := a.fetchBackend(r.To).Unavailable(a.portOf(r))
 			if known && f.Effect != "" {
 				f.Message = f.Effect + ": " + e.String()

@@ -207,6 +207,23 @@ func TestPodsConsole(t *testing.T) {
 	repeat(t, request{address: orders, host: "orders"}, 500*time.Millisecond, 0)
 	checkMistakes(w)
 	checkViewer(t, r, w)
+	w.URL = address
+	checkRecovery(r, w)
+}
+
+const idleRoute = `
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: idle}
+spec: {parentRefs: [{name: edge}], hostnames: [idle.example.com], rules: [{backendRefs: [{name: idle, port: 80}]}]}
+`
+
+// checkRecovery changes only the endpoints of a route's backend, which no status reflects.
+func checkRecovery(r rig, w *console.Window) {
+	r.Apply(idleRoute)
+	w.Visit("routes?q=idle", "idle HTTPRoute in shop Warning", "endpoint")
+	r.Kubectl("label", "pods", "--selector=app=reports", "--overwrite", "app=idle")
+	w.Shows("idle HTTPRoute in shop Idle")
 }
 
 func checkMistakes(w *console.Window) {
