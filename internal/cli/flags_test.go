@@ -59,7 +59,6 @@ func TestEveryCommandHasTheCommonFlags(t *testing.T) {
 		"version":               {"nA", local},
 	}
 	commands := leafCommands(t)
-	delete(commands, "migrate") // It lacks --all-namespaces and -o.
 	for path := range exempt {
 		if commands[path] == nil {
 			t.Errorf("%s is exempt, but is no command", path)

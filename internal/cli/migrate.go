@@ -68,9 +68,8 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 		RunE: m.run,
 	}
 	s := cmd.Flags()
-	s.BoolVarP(&m.all, "all", "A", false, "read all namespaces of a cluster instead of files")
-	s.BoolVar(&m.all, "all-namespaces", false, "same as --all")
-	s.StringVarP(&m.c.Namespace, "namespace", "n", "", "convert only the objects of this namespace; without files, read a cluster")
+	namespaceFlag(cmd, &m.c.Namespace, "convert only the objects of this namespace; without files, read a cluster")
+	wholeClusterFlags(cmd, &m.all, "read all namespaces of a cluster instead of files")
 	s.StringVar(&m.from, "from", "", "objects to convert: ingress, envoy-gateway, istio or linkerd (default: ingress if the input has Ingresses, or else all)")
 	s.StringSliceVar(&m.ingresses, "ingress", nil, "Ingresses to convert, as NAMESPACE/NAME, or as NAME with -n (default: all)")
 	s.StringVar(&m.gateway, "gateway", "", "parent of the routes, as NAMESPACE/NAME (default: the Gateway of the IngressClass, or else the chart's)")
@@ -84,8 +83,6 @@ Exit status: 1 if the result has an error, 2 if the command could not run, other
 	s.BoolVar(&m.source.c.Complete, "complete", false, "with files: do not assume that missing Services and Secrets exist")
 	m.source.prefixFlag(cmd)
 	outputFlag(cmd, &m.output, " (default: YAML with comments)")
-	cmd.MarkFlagsMutuallyExclusive("all", "namespace")
-	cmd.MarkFlagsMutuallyExclusive("all-namespaces", "namespace")
 	return cmd
 }
 

@@ -112,7 +112,7 @@ func (c *Conversion) closeIneffective(f analyze.Finding) {
 	if s := c.subjectOf(f.Origin); s != nil && !s.closed && c.isSelected(s) {
 		s.Close(f.Path, "%s (%s)", f.Message, f.Code)
 	}
-	if out := c.outputOf(f.Object); out != nil && denialOf(out.object) != nil && f.Code != code.PlaintextClosed {
+	if out := c.byKey[f.Key]; out != nil && denialOf(out.object) != nil && f.Code != code.PlaintextClosed {
 		for _, s := range out.subjects {
 			s.Close("", "%s", describeFinding(f))
 		}
@@ -145,7 +145,7 @@ func (c *Conversion) addFindings(before, after []analyze.Finding) {
 		known[describeFinding(f)] = true
 	}
 	for _, f := range after {
-		switch out := c.outputOf(f.Object); {
+		switch out := c.byKey[f.Key]; {
 		case f.Severity == code.Info, slices.Contains(inheritedWarnings, f.Code):
 		case f.Code == code.ProtectionUnknown:
 		case f.Origin.Product != "":

@@ -49,9 +49,6 @@ var messageReaders = []struct {
 		"cli/check:forPod", "cli/standalone/progress:write", "controller/enrollment:admit",
 		"source/file:addClause", "source/kube:oneLine",
 	}},
-	{"It looks for the name of a released field.", []string{
-		"migrate:needsExternalNames",
-	}},
 }
 
 // Without types, a message is recognized by its name, or by the English words that code looks for in it.
@@ -64,6 +61,7 @@ var (
 )
 
 func TestNoCodeInspectsOurMessages(t *testing.T) {
+	t.Chdir(repository)
 	found := map[string]token.Position{}
 	visit := func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {

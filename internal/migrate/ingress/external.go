@@ -2,7 +2,6 @@ package ingress
 
 import (
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -10,6 +9,7 @@ import (
 	"aether.io/aether/internal/migrate"
 	"aether.io/aether/internal/model/abridge"
 	"aether.io/aether/internal/model/object"
+	"aether.io/aether/internal/routing/condition"
 	"aether.io/aether/internal/routing/ingress/expansion"
 	"aether.io/aether/internal/routing/key"
 	"aether.io/aether/internal/routing/report"
@@ -41,7 +41,7 @@ func (m *migration) noteExternalNames(x *class) bool {
 func (m *migration) needsExternalNames(k object.Key) bool {
 	uses := func(s route.ExpandedSite) bool { return slices.ContainsFunc(s.Rules, m.usesExternalName) }
 	rejected := func(c report.Cause) bool {
-		return c.Reason == report.ReasonBehaviorDiffers && strings.Contains(c.Message, "spec.backends.allowExternalNames")
+		return c.Reason == report.ReasonBehaviorDiffers && c.Fault == condition.ExternalNamesDenied
 	}
 	return slices.ContainsFunc(m.expansions[k].Sites, uses) || slices.ContainsFunc(m.view.Status(k).Causes, rejected)
 }
