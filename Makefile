@@ -10,6 +10,10 @@ GO    ?= go
 # All compiles use the same flags, so dependencies are compiled only twice: with and without the race
 # detector. The version comes from LDFLAGS, so builds also work outside a git checkout.
 export GOFLAGS := $(strip $(filter-out -trimpath -buildvcs=false,$(GOFLAGS)) -trimpath -buildvcs=false)
+# GOFLAGS cannot hold a path with spaces, and a -toolexec of the caller stays.
+ifeq ($(word 2,$(CURDIR))$(findstring -toolexec,$(GOFLAGS)),)
+GOFLAGS += -toolexec=$(CURDIR)/tools/make/toolexec.sh
+endif
 export CGO_ENABLED := 0
 # GOOS and GOARCH apply only to `make build`. Generators and build tools must run on this machine.
 unexport GOOS GOARCH

@@ -2,7 +2,7 @@
 
 # Files with tests that need more than Go, such as Envoy, user namespaces or git.
 COMPONENT_FILES := $(filter-out $(LONG_FILES),$(shell find . -name '*_component_test.go' -not -path './.build/*'))
-# The linker and the tests use about 15% less CPU time when they collect garbage less often.
+# The go command and the tests use less CPU time when they collect garbage less often.
 LESS_GC   := GOGC=300
 # Many tests wait more than they compute, so more of them run at once than a small machine has cores.
 # All runs have these flags, so that make check finds the results of make test in Go's cache.
