@@ -67,15 +67,6 @@ func (r *Routes) Status(c *incremental.Node, k object.Key) (report.Status, bool)
 	return s, true
 }
 
-// isolation describes the hostnames that another listener takes, or returns "". That listener is not named: it may
-// belong to another tenant.
-func (b *binding) isolation() string {
-	if len(b.Isolated) == 0 {
-		return ""
-	}
-	return "a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
-}
-
 func (b *binding) conditions(own *rules, unreachable condition.Problem) []metav1.Condition {
 	attached := "the route is attached"
 	if len(b.Isolated) > 0 {
@@ -163,4 +154,13 @@ func (r *Routes) appendBackendCauses(c *incremental.Node, causes []report.Cause,
 		}
 	}
 	return causes
+}
+
+// isolation describes the hostnames that another listener takes, or returns "". That listener is not named: it may
+// belong to another tenant.
+func (b *binding) isolation() string {
+	if len(b.Isolated) == 0 {
+		return ""
+	}
+	return "a more specific listener on the same port receives the requests for these hostnames: " + report.Abbreviate(b.Isolated)
 }
