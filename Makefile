@@ -9,7 +9,9 @@ MAKEFLAGS   += --no-builtin-rules --no-print-directory
 GO    ?= go
 # All compiles use the same flags, so dependencies are compiled only twice: with and without the race
 # detector. The version comes from LDFLAGS, so builds also work outside a git checkout.
-export GOFLAGS := $(strip $(filter-out -trimpath -buildvcs=false,$(GOFLAGS)) -trimpath -buildvcs=false)
+# Programs and tests are linked without debug information, so the compiler need not write it.
+OWN_FLAGS := -trimpath -buildvcs=false -gcflags=all=-dwarf=false
+export GOFLAGS := $(strip $(OWN_FLAGS) $(filter-out $(OWN_FLAGS),$(GOFLAGS)))
 # GOFLAGS cannot hold a path with spaces, and a -toolexec of the caller stays.
 ifeq ($(word 2,$(CURDIR))$(findstring -toolexec,$(GOFLAGS)),)
 GOFLAGS += -toolexec=$(CURDIR)/tools/make/toolexec.sh
@@ -106,11 +108,12 @@ e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
 .PHONY: e2e-programs
 e2e-programs: component-programs cluster-programs cluster-packages console-tools kernel-programs
 
+# tools/dnsplan gets the flags with which its test builds it.
 .PHONY: lint
 lint: $(EMBEDDED) $(TOOLS) ## run gofumpt, vet and the linters in .golangci.yml
 	$(TOOLS)/golangci-lint run ./...
 	cd tools/gen && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
-	cd tools/dnsplan && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
+	cd tools/dnsplan && GOFLAGS=-trimpath $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
 	@$(MAKE) lint-conformance
 
 # The linter cannot read the newer Go that the suite needs. It checks a copy of test/conformance against
@@ -368,7 +371,7 @@ conformance-on-demand: ## run the suite's mesh tests once with mesh.http=on-dema
 
 .PHONY: $(CLUSTER)
 $(CLUSTER): | $(RUNNER)
-	@mkdir -p $(dir $(CLUSTER)) && $(GO) build -o $(CLUSTER) ./test/cluster/ctl
+	@mkdir -p $(dir $(CLUSTER)) && $(GO) build -ldflags -s -o $(CLUSTER) ./test/cluster/ctl
 	@$(GO) build -ldflags '-s -w' -o $(dir $(CLUSTER)) ./test/cluster/pause ./test/cluster/probe $(if $(PROFILE),./test/cluster/routed)
 
 .PHONY: clean

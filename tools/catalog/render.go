@@ -49,7 +49,7 @@ The component tests (` + "`make component`" + `) send these requests through a r
 To run an example, first stop anything that uses its ports, such as the quickstart. Then use three terminals:
 
 ` + "```" + `
-export CGO_ENABLED=0 GOFLAGS=-trimpath                # lets Go reuse what make build has compiled
+export CGO_ENABLED=0 GOFLAGS='-trimpath -gcflags=all=-dwarf=false'   # lets Go reuse what make build has compiled
 go run ./tools/backends examples/features/weights     # starts the backends and prints sample requests
 bin/aetherctl standalone examples/features/weights    # starts Aether, which reports that it skips requests.yaml
 curl -i -H 'Host: shop.example.com' localhost:8080/   # or any other sample request

@@ -22,7 +22,7 @@ import (
 const root = "../../.."
 
 // install builds a tagged copy of the files that git does not ignore, deletes the copy, and returns
-// the path of aetherctl. -trimpath shares the build cache with the other tests.
+// the path of aetherctl. GOFLAGS shares the build cache with the other tests.
 func install(t *testing.T, tag string) string {
 	t.Helper()
 	programs.Track(t, ".")
@@ -36,7 +36,7 @@ func install(t *testing.T, tag string) string {
 	clone, bin := t.TempDir(), t.TempDir()
 	cmd := exec.CommandContext(t.Context(), "bash", "-eo", "pipefail", "-c", script, "bash", clone, tag)
 	cmd.Dir = root
-	cmd.Env = append(cmd.Environ(), "GOBIN="+bin, "GOFLAGS=-trimpath -ldflags=-s", "CGO_ENABLED=0", "GIT_CONFIG_GLOBAL="+os.DevNull)
+	cmd.Env = append(cmd.Environ(), "GOBIN="+bin, "GOFLAGS=-trimpath -gcflags=all=-dwarf=false -ldflags=-s", "CGO_ENABLED=0", "GIT_CONFIG_GLOBAL="+os.DevNull)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("install: %v\n%s", err, out)
 	}
