@@ -38,6 +38,9 @@ var messageReaders = []struct {
 		"cli/check:checkWireVersion", "cli/check:reports", "cli/check:whyUnready",
 		"model/fleet:ParseCause",
 	}},
+	{"A condition in a cluster has only text. A test compares the result with the typed fields.", []string{
+		"diagnose/analyze:storedFinding",
+	}},
 	{"It masks secrets in the output of any release, after the name of a snippet's field.", []string{
 		"cli/bundle:snippetWords",
 	}},

@@ -3,6 +3,7 @@ package analyze
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,9 @@ import (
 	"aether.io/aether/internal/diagnose/analyze/code"
 	"aether.io/aether/internal/model/object"
 	"aether.io/aether/internal/routing"
+	"aether.io/aether/internal/routing/backend"
+	"aether.io/aether/internal/routing/condition"
+	"aether.io/aether/internal/routing/meshroute"
 	"aether.io/aether/internal/routing/route"
 )
 
@@ -196,10 +200,29 @@ func (a *analysis) lintStored() {
 				continue
 			}
 			if !slices.ContainsFunc(a.findings, func(f Finding) bool { return f.Code == as.ID && f.Object == k.String() }) {
-				a.report(k, as.ID, StoredPath, "%s", c.Message)
+				a.record(k, storedFinding(as, c))
 			}
 		}
 	}
+}
+
+var qualifiedName = regexp.MustCompile(`([a-z0-9-]+)/([a-z0-9-]+)`)
+
+// storedFinding converts a condition in a cluster, which has no typed fields. A condition about a backend names that
+// before any other object, and has its cause after a colon.
+func storedFinding(as code.Code, c metav1.Condition) Finding {
+	f := Finding{Code: as.ID, Path: StoredPath, Message: c.Message}
+	isAboutBackend := as.ID == code.NoEndpoints || as.ID == code.BackendNotFound
+	if name := qualifiedName.FindStringSubmatch(c.Message); isAboutBackend && name != nil {
+		f.Ref = object.Key{Kind: object.Service, Namespace: name[1], Name: name[2]}
+	}
+	switch c.Reason {
+	case string(backend.ReasonNoEndpoints):
+		f.Effect, _, _ = strings.Cut(c.Message, ": ")
+	case string(meshroute.ReasonNamespaceNotManaged):
+		f.Fault = condition.OutsideMesh
+	}
+	return f
 }
 
 // isDerived reports whether a condition only repeats the fault of a listener.

@@ -37,8 +37,8 @@ func Summarize(p *corev1.Pod) Workload {
 	if scrape := p.Annotations[meshcheck.ScrapeAnnotation]; scrape != "" {
 		pod.Annotations = labels.Merge(pod.Annotations, labels.Set{meshcheck.ScrapeAnnotation: scrape, meshcheck.ScrapePortAnnotation: p.Annotations[meshcheck.ScrapePortAnnotation]})
 	}
-	if config := p.Annotations[foreign.IstioProxyAnnotation]; config != "" {
-		pod.Annotations = labels.Merge(pod.Annotations, labels.Set{foreign.IstioProxyAnnotation: config})
+	if istio := foreign.IstioAnnotations(p.Annotations); len(istio) > 0 {
+		pod.Annotations = labels.Merge(pod.Annotations, istio)
 	}
 	for _, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
 		pod.Spec.Containers = append(pod.Spec.Containers, corev1.Container{Image: c.Image, Ports: c.Ports})

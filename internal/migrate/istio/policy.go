@@ -188,7 +188,12 @@ func (c *converter) attachToPods(p *policy, selector labels.Set) {
 const copiedFromRoot = "applies to the whole mesh, but its replacement covers only the namespaces of the input; repeat it for each new namespace"
 
 func (c *converter) bind(b *binding) {
-	lacksSidecar := b.ambient || !slices.ContainsFunc(c.dataplaneModes(b.scope), foreign.IstioMode.MayHaveSidecar)
+	mayHaveSidecar := slices.ContainsFunc(c.dataplaneModes(b.scope), foreign.IstioMode.MayHaveSidecar)
+	needsSidecar := b.tokens != nil || slices.ContainsFunc(b.clauses, clause.readsRequests)
+	if b.ambient && mayHaveSidecar && needsSidecar {
+		b.Differs("", "selects pods with and without a sidecar, and is converted as if none had one; select them separately")
+	}
+	lacksSidecar := b.ambient || !mayHaveSidecar
 	if b.tokens != nil && b.atPod() && lacksSidecar {
 		b.Info("", "has no effect on pods without a sidecar, because it has no targetRefs")
 		return

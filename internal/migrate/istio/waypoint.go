@@ -42,7 +42,7 @@ func (c *converter) attachByRef(p *policy, ref targetRef) {
 		return targets(e.Key.Kind, &metav1.ObjectMeta{Namespace: e.Key.Namespace, Name: e.Key.Name, Labels: e.Meta.Labels})
 	}})
 	services := slice.Where(migrate.All[*corev1.Service](c.Conversion), func(s *corev1.Service) bool { return targets(object.Service, s) })
-	onlyServices := foreign.TrafficOf(c.Objects[name.Object(ref.Kind)]) == foreign.ServiceTraffic
+	onlyServices := foreign.TrafficOf(c.Objects, name.Object(ref.Kind)) == foreign.ServiceTraffic
 	known := onlyServices && len(gateways)+len(services) > 0
 	for _, s := range services {
 		c.attachToService(p, s)

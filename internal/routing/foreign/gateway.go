@@ -27,6 +27,7 @@ const (
 	istioGatewayNameLabel = "istio.io/gateway-name"
 	managedLabel          = "gateway.istio.io/managed"
 	waypointLabel         = "istio.io/use-waypoint"
+	trafficLabel          = "istio.io/waypoint-for"
 )
 
 // ProductOfClass returns "" for Aether, for unknown controllers and for Istio's waypoints.
@@ -106,10 +107,15 @@ const (
 	AllTraffic      WaypointTraffic = "all"
 )
 
-// TrafficOf returns the calls that a waypoint handles. The object may be nil.
-func TrafficOf(waypoint object.Object) WaypointTraffic {
-	if waypoint == nil {
+// TrafficOf returns the calls that a waypoint handles, by its own label or that of its class. It need not exist.
+func TrafficOf(objects map[object.Key]object.Object, waypoint object.Key) WaypointTraffic {
+	gw, exists := objects[waypoint].(*gatewayv1.Gateway)
+	if !exists {
 		return ServiceTraffic
 	}
-	return cmp.Or(WaypointTraffic(waypoint.GetLabels()["istio.io/waypoint-for"]), ServiceTraffic)
+	value := gw.Labels[trafficLabel]
+	if class := objects[object.Key{Kind: object.GatewayClass, Name: string(gw.Spec.GatewayClassName)}]; class != nil {
+		value = cmp.Or(value, class.GetLabels()[trafficLabel])
+	}
+	return cmp.Or(WaypointTraffic(value), ServiceTraffic)
 }

@@ -43,8 +43,9 @@ func (m IstioMode) MayHaveSidecar() bool { return m == IstioSidecar || m == Isti
 // IstioModeOf returns the mode of a pod in a namespace with the given labels. A sidecar takes precedence over ambient
 // mode, and stays until the pod is replaced.
 func IstioModeOf(namespace labels.Set, pod *corev1.Pod) IstioMode {
-	injected := pod.Labels[tlsModeLabel] == "istio" || pod.Annotations[statusAnnotation] != ""
-	if injected || requestsSidecar(namespace, pod) {
+	injected := pod.Annotations[statusAnnotation] != ""
+	claimed := pod.Labels[tlsModeLabel] == "istio" && !refusesSidecar(pod) // A template can have the label too.
+	if injected || claimed || requestsSidecar(namespace, pod) {
 		return IstioSidecar
 	}
 	switch cmp.Or(pod.Labels[dataplaneLabel], namespace[dataplaneLabel]) {
@@ -92,6 +93,17 @@ func MeshOf(namespace metav1.Object) Product {
 		return Linkerd
 	}
 	return ""
+}
+
+// IstioAnnotations returns the annotations that decide whether a pod has Istio's sidecar, or that configure it.
+func IstioAnnotations(all map[string]string) labels.Set {
+	own := labels.Set{}
+	for _, name := range []string{injectLabel, statusAnnotation, IstioProxyAnnotation} {
+		if all[name] != "" {
+			own[name] = all[name]
+		}
+	}
+	return own
 }
 
 // LinkerdAnnotations returns the annotations that configure Linkerd's proxy, or nil.

@@ -31,25 +31,26 @@ func TestIstioMode(t *testing.T) {
 		namespace, labels, annotations string
 		want                           IstioMode
 	}{
-		"no label":                       {"", "", "", IstioUnknown},
-		"injection":                      {enabled, "", "", IstioSidecar},
-		"revision of the namespace":      {revision, "", "", IstioSidecar},
-		"revision of the pod":            {"", revision, "", IstioSidecar},
-		"disabled wins over a revision":  {disabled + "," + revision, "", "", IstioUnknown},
-		"disabled wins over the pod":     {disabled, inject, "", IstioUnknown},
-		"namespace label on a pod":       {"", enabled, "", IstioUnknown},
-		"pod label on a namespace":       {revision + "," + refuse, "", "", IstioSidecar},
-		"sidecar wins over ambient":      {ambient, inject, "", IstioSidecar},
-		"sidecar wins over none":         {enabled, none, "", IstioSidecar},
-		"refusal by label":               {enabled + "," + ambient, refuse, "", IstioAmbient},
-		"refusal by annotation":          {enabled + "," + ambient, "", refuse, IstioAmbient},
-		"label wins over annotation":     {ambient, inject, refuse, IstioSidecar},
-		"pod leaves ambient mode":        {ambient, none, "", IstioNone},
-		"injected before the relabeling": {ambient, "security.istio.io/tlsMode=istio", "", IstioSidecar},
-		"injected manually":              {ambient, refuse, "sidecar.istio.io/status=x", IstioSidecar},
+		"no label":                         {"", "", "", IstioUnknown},
+		"injection":                        {enabled, "", "", IstioSidecar},
+		"revision of the namespace":        {revision, "", "", IstioSidecar},
+		"revision of the pod":              {"", revision, "", IstioSidecar},
+		"disabled wins over a revision":    {disabled + "," + revision, "", "", IstioUnknown},
+		"disabled wins over the pod":       {disabled, inject, "", IstioUnknown},
+		"namespace label on a pod":         {"", enabled, "", IstioUnknown},
+		"pod label on a namespace":         {revision + "," + refuse, "", "", IstioSidecar},
+		"sidecar wins over ambient":        {ambient, inject, "", IstioSidecar},
+		"sidecar wins over none":           {enabled, none, "", IstioSidecar},
+		"refusal by label":                 {enabled + "," + ambient, refuse, "", IstioAmbient},
+		"refusal by annotation":            {enabled + "," + ambient, "", refuse, IstioAmbient},
+		"label wins over annotation":       {ambient, inject, refuse, IstioSidecar},
+		"pod leaves ambient mode":          {ambient, none, "", IstioNone},
+		"injected before the relabeling":   {ambient, "security.istio.io/tlsMode=istio", "", IstioSidecar},
+		"refusal wins over a copied label": {ambient, refuse + ",security.istio.io/tlsMode=istio", "", IstioAmbient},
+		"injected manually":                {ambient, refuse, "sidecar.istio.io/status=x", IstioSidecar},
 	} {
 		pod := labeledPod(t, c.labels)
-		pod.Annotations = parseLabels(t, c.annotations)
+		pod.Annotations = IstioAnnotations(parseLabels(t, c.annotations))
 		if got := IstioModeOf(parseLabels(t, c.namespace), pod); got != c.want {
 			t.Errorf("%s: got mode %d, want %d", name, got, c.want)
 		}

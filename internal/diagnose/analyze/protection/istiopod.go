@@ -72,7 +72,7 @@ func (f *finder) targetsPod(p istioPolicy, pod Pod) bool {
 	usesWaypoint := func(o metav1.Object, use foreign.WaypointTraffic) bool {
 		name, has := foreign.WaypointOf(f.namespaceLabels(pod.Namespace), o)
 		waypoint := name.Object(object.Gateway)
-		traffic := foreign.TrafficOf(f.Objects[waypoint])
+		traffic := foreign.TrafficOf(f.Objects, waypoint)
 		handles := traffic == use || traffic == foreign.AllTraffic
 		targeted := p.targets(waypoint) || p.targets(object.Key{Kind: object.GatewayClass, Name: foreign.WaypointClass})
 		return has && handles && targeted
