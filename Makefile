@@ -294,7 +294,7 @@ pods-test: cluster-programs console-tools ## run the tests that need Aether's po
 	$(CLUSTER_TEST) -p 1 -run '^TestPods' -skip '^TestPodsLong' $(TESTFLAGS) $(PODS)
 
 .PHONY: long-pods-test
-long-pods-test: cluster-programs ## run the pod tests that are too slow for CI (after cluster-up)
+long-pods-test: cluster-programs console-tools ## run the pod tests that are too slow for CI (after cluster-up)
 	$(CLUSTER_TEST) -timeout 60m -p 1 -run '^TestPodsLong' $(TESTFLAGS) $(PODS)
 
 .PHONY: database-test

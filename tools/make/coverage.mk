@@ -10,7 +10,7 @@ ACCESS   := /internal/(identity|proxy/(authservice|waf)|envoy/(auth|mesh)|routin
 
 # go test would point GOCOVERDIR at a directory that it deletes.
 .PHONY: coverage coverage-report
-coverage: envoy $(EMBEDDED) $(RUNNER) ## report the coverage of the unit and component tests in .build/coverage (PACKAGES=patterns)
+coverage: component-programs ## report the coverage of the unit and component tests in .build/coverage (PACKAGES=patterns)
 	@rm -rf '$(COVERAGE)' && mkdir -p '$(COVERAGE)/counters'
 	@$(BUILD) $(COVER) -o '$(COVERAGE)/bin/' ./cmd/...
 	@trap '$(MAKE) coverage-report' EXIT; \
