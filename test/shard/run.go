@@ -59,7 +59,7 @@ func (s suite) runShard(ctx context.Context, r *result) error {
 	defer log.Close()
 
 	start := time.Now()
-	cmd := makeCommand(ctx, targetPrefix+r.shard, "RESULTS="+r.dir)
+	cmd := makeCommand(ctx, "--no-print-directory", targetPrefix+r.shard, "RESULTS="+r.dir)
 	cmd.Stdout = io.MultiWriter(s.out, log)
 	cmd.Stderr = cmd.Stdout
 	failure := cmd.Run()

@@ -90,7 +90,7 @@ func TestAnInterruptedRunResumes(t *testing.T) {
 func TestResultsFollowTheContent(t *testing.T) {
 	s := newRepository(t, shardRules, "check", "slow")
 	write(t, "code.go", "one")
-	write(t, "guide_test.go", "//go:build cluster\nread(\"docs/guide.md\")")
+	write(t, "guide_test.go", "//go:build cluster\nread(\"test/guide.md\")")
 	expectRun(t, s, "check slow", true)
 	must.NoError(t, exec.Command("git", "add", "code.go").Run())
 	expectRun(t, s, "", true)
@@ -99,9 +99,9 @@ func TestResultsFollowTheContent(t *testing.T) {
 	expectRun(t, s, "check slow", true)
 	write(t, "code.go", "one")
 	expectRun(t, s, "", true)
-	write(t, "docs/other.md", "prose")
+	write(t, "test/other.md", "prose")
 	expectRun(t, s, "check", true)
-	write(t, "docs/guide.md", "commands")
+	write(t, "test/guide.md", "commands")
 	expectRun(t, s, "check slow", true)
 }
 
