@@ -119,6 +119,7 @@ func TestCheckFindsWhatNoShardRuns(t *testing.T) {
 shard-a:
 	@touch ran; $(MAKE) inner PACKAGES='./slow ./other'
 	@tools/make/stages.sh -- 'unit guest'
+.PHONY: unit
 unit:
 	gotestsum -- ./...
 inner:
