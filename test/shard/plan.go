@@ -102,7 +102,7 @@ var (
 func splitCommands(script string) (commands [][]string) {
 	var words []string
 	for _, token := range shellToken.FindAllString(strings.ReplaceAll(script, "\\\n", " ")+"\n", -1) {
-		if strings.Contains(";&|\n", token) {
+		if slices.Contains([]string{";", "&", "|", "\n"}, token) {
 			commands = append(commands, words)
 			words = nil
 		} else {

@@ -12,12 +12,14 @@ import (
 	"aether.io/aether/internal/routing/foreign"
 )
 
-// These types describe the pods of the input and their callers.
-type (
-	Workload = meshcheck.Workload
-	PodQuery = meshcheck.PodQuery
-	Caller   = meshcheck.Caller
-)
+// Workload is a pod or a pod template of the input.
+type Workload = meshcheck.Workload
+
+// PodQuery selects the pods of a cluster that a check reads.
+type PodQuery = meshcheck.PodQuery
+
+// Caller is a client of pods that the input describes.
+type Caller = meshcheck.Caller
 
 // TargetPort returns the pod's port for a Service port, or 0 if the pod has no port of that name.
 func TargetPort(p *corev1.Pod, port *corev1.ServicePort) int32 { return meshcheck.TargetPort(p, port) }

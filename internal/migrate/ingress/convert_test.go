@@ -267,7 +267,7 @@ func TestSecondRunIgnoresTheFirstResult(t *testing.T) {
 
 func TestNotesStayComments(t *testing.T) {
 	const attack = "x\nkind: Secret\r\u0085\u2028\u2029\x1b[2J\xff"
-	text := string(must.Get(migrate.Result{{Subject: attack, Notes: []migrate.Note{{migrate.Error, attack, attack}}}}.YAML())(t))
+	text := string(must.Get(migrate.Result{{Subject: attack, Notes: []migrate.Note{{Severity: migrate.Error, Field: attack, Message: attack}}}}.YAML())(t))
 	if strings.Count(text, "\n") != 1 || strings.ContainsFunc(strings.TrimSuffix(text, "\n"), func(c rune) bool { return c < ' ' || c > '~' }) {
 		t.Errorf("got %q, want one printable line", text)
 	}

@@ -20,7 +20,7 @@ const (
 
 const basePrefix = "--- "
 
-var kindAndName = regexp.MustCompile(`(?ms)^kind: (\S+).*?^  name: "?([^\s"]+)`)
+var kindAndName = regexp.MustCompile(`(?ms)^kind: (\S+).*?\n  name: "?([^\s"]+)`)
 
 // Lines splits a rendering, with one section for each object. It drops blank lines, which vary between Helm versions.
 func Lines(rendering string) (lines []patch.Line) {
