@@ -7,6 +7,8 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -62,10 +64,12 @@ func TestUnknownPodsCannotStarveBootstrapRequests(t *testing.T) {
 	}
 	r.eventually("the proxy's requests are reviewed while those of unknown pods are limited", func(ctx context.Context) bool {
 		proxy(ctx, 1) // connects
-		var limited int
+		var limited atomic.Int64
+		var flood sync.WaitGroup // One request at a time stays below the limit if the API server is slow.
 		for _, stranger := range strangers {
-			limited += stranger(ctx, 15)
+			flood.Go(func() { limited.Add(int64(stranger(ctx, 15))) })
 		}
-		return limited > 0 && proxy(ctx, 15) == 0 && ctx.Err() == nil
+		flood.Wait()
+		return limited.Load() > 0 && proxy(ctx, 15) == 0 && ctx.Err() == nil
 	})
 }
