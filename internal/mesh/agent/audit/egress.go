@@ -26,7 +26,7 @@ type egress struct {
 	queue    []dial                       // oldest first
 	open     map[sockdiag.Connection]dial // the outside connections that may be open
 	history  dnshistory.History           // the pod's DNS answers
-	policies []*mesh.Egress               // of both modes; the history prefers their names
+	policies []*mesh.Egress               // enforced and audited; a full history keeps their hostnames first
 	lookups  map[string][]netip.Addr      // the agent's answers for the audited hostnames
 	signals  egressSignals
 }
