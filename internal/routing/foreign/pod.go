@@ -86,10 +86,11 @@ func HasIstioLabel(namespace labels.Set) bool {
 
 // MeshOf returns the mesh that the new pods of a Namespace join, or "".
 func MeshOf(namespace metav1.Object) Product {
+	inject := namespace.GetAnnotations()[LinkerdInjectAnnotation]
 	switch {
 	case IstioModeOf(namespace.GetLabels(), &corev1.Pod{}).IsEnrolled():
 		return Istio
-	case namespace.GetAnnotations()[LinkerdInjectAnnotation] == "enabled":
+	case inject == "enabled", inject == "ingress":
 		return Linkerd
 	}
 	return ""

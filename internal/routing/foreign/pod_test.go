@@ -56,3 +56,12 @@ func TestIstioMode(t *testing.T) {
 		}
 	}
 }
+
+func TestLinkerdInjectsANamespaceInBothModes(t *testing.T) {
+	for value, want := range map[string]Product{"enabled": Linkerd, "ingress": Linkerd, "disabled": "", "": ""} {
+		namespace := &metav1.ObjectMeta{Annotations: map[string]string{LinkerdInjectAnnotation: value}}
+		if got := MeshOf(namespace); got != want {
+			t.Errorf("%q: the mesh is %q, want %q", value, got, want)
+		}
+	}
+}
