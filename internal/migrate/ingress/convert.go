@@ -3,6 +3,8 @@
 // It reads no annotation. The routing graph expands each Ingress into ordered rules, and this package turns their
 // conditions into matches whose ranks keep that order, also against the routes and Ingresses that stay. Whatever it
 // cannot express gets a [migrate.Note], and never admits more requests. The package performs no I/O.
+//
+// Unlike [migrate.Convert], it does not analyze its output, which can depend on settings that the user merges by hand.
 package ingress
 
 import (
