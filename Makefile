@@ -108,12 +108,11 @@ e2e: ## run the Kubernetes tests, including conformance (needs root and Debian)
 .PHONY: e2e-programs
 e2e-programs: component-programs cluster-programs cluster-packages console-tools kernel-programs
 
-# tools/dnsplan gets the flags with which its test builds it.
 .PHONY: lint
 lint: $(EMBEDDED) $(TOOLS) ## run gofumpt, vet and the linters in .golangci.yml
 	$(TOOLS)/golangci-lint run ./...
 	cd tools/gen && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
-	cd tools/dnsplan && GOFLAGS=-trimpath $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
+	cd tools/dnsplan && $(TOOLS)/golangci-lint run --config ../../.golangci.yml ./...
 	@$(MAKE) lint-conformance
 
 # The linter cannot read the newer Go that the suite needs. It checks a copy of test/conformance against

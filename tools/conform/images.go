@@ -133,11 +133,10 @@ func backends(manifests fs.FS) (map[string]string, error) {
 
 // goTool runs the go command in the suite's module, with cgo disabled so that binaries are static.
 // The suite needs a newer Go than Aether, so the command may download the toolchain that the module names.
-// That toolchain does not get the compiler flags of the Makefile.
 func goTool(ctx context.Context, stdout *strings.Builder, args ...string) error {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = module
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTOOLCHAIN=auto", "GOFLAGS=-trimpath -buildvcs=false")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTOOLCHAIN=auto", build.GoFlags)
 	cmd.Stderr = os.Stderr
 	if stdout != nil {
 		cmd.Stdout = stdout

@@ -28,6 +28,9 @@ import (
 // ErrNotBuilt means that a program is not in the cache.
 var ErrNotBuilt = errors.New("not built: run `make cluster-programs`")
 
+// GoFlags is the environment entry with the Makefile's compiler flags. Builds that use it share compiled packages.
+const GoFlags = "GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false"
+
 // Program describes how to obtain a third-party binary.
 type Program struct {
 	Name    string // file name of the binary
@@ -224,7 +227,7 @@ func (p Program) goCommand(ctx context.Context, args ...string) *exec.Cmd {
 	if p.C {
 		cgo = "CGO_ENABLED=1"
 	}
-	cmd.Env = append(os.Environ(), cgo, "GOFLAGS=-buildvcs=false", "GOWORK=off")
+	cmd.Env = append(os.Environ(), cgo, GoFlags, "GOWORK=off")
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // lets go remove its temporary files
 	return cmd
 }

@@ -45,7 +45,7 @@ func Revision(ctx context.Context, root, revision string, out io.Writer) (string
 		const script = `mkdir "$3" && git -C "$1" archive "$2" | tar -x -C "$3" && make -C "$3" build VERSION="$4" REVISION="$2"`
 		cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script, "bash", root, commit, dir, r.Version)
 		// MAKEFLAGS is cleared so that variables of a calling make do not affect the cached build.
-		cmd.Env = append(os.Environ(), "MAKEFLAGS=", "CGO_ENABLED=0", "GOFLAGS=-trimpath -buildvcs=false -gcflags=all=-dwarf=false", "GOWORK=off")
+		cmd.Env = append(os.Environ(), "MAKEFLAGS=", "CGO_ENABLED=0", GoFlags, "GOWORK=off")
 		if text, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("build revision %s: %w\n%s", revision, err, text)
 		}
