@@ -129,7 +129,7 @@ func (c Cluster) Resource() (*resource.Resource, error) {
 			MaxRetries:         wrapperspb.UInt32(maxUpstreamRequests),
 		}}},
 		UpstreamBindConfig:        c.Pool.socketOptions(c.Protocol),
-		UpstreamConnectionOptions: &clusterv3.UpstreamConnectionOptions{TcpKeepalive: c.Pool.Keepalive.Encode()},
+		UpstreamConnectionOptions: &clusterv3.UpstreamConnectionOptions{TcpKeepalive: c.Pool.probes()},
 	}
 	err := c.configureProtocol(m)
 	if err != nil {

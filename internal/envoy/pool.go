@@ -23,6 +23,8 @@ type Pool struct {
 	NoEjection      bool // disables outlier detection
 	// LongPauses omits TCP_USER_TIMEOUT. A longer value would also delay the result of keepalive probes.
 	LongPauses bool
+	// QuickProbes replaces the probes of Keepalive with [wire.QuickKeepalive]. The user timeout stays.
+	QuickProbes bool
 }
 
 const (
@@ -45,6 +47,13 @@ func (p Pool) connectTimeout(secure bool) *durationpb.Duration {
 		timeout += handshakeAllowance
 	}
 	return durationpb.New(timeout)
+}
+
+func (p Pool) probes() *corev3.TcpKeepalive {
+	if p.QuickProbes {
+		return wire.QuickKeepalive().Encode()
+	}
+	return p.Keepalive.Encode()
 }
 
 // socketOptions omits the user timeout for opaque streams, because a busy database may stop reading for a long time.

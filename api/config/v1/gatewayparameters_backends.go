@@ -21,7 +21,8 @@ type BackendPolicy struct {
 	IdleTimeoutSeconds *int32 `json:"idleTimeoutSeconds,omitempty"`
 
 	// TCP keepalive for backend connections. The total time, idleSeconds + intervalSeconds * probes,
-	// also limits how long a backend may leave sent data unacknowledged.
+	// also limits how long a backend may leave sent data unacknowledged, or read nothing. With the default
+	// values, the proxy probes more often, and gives up within 30 s on a backend that answers no packet.
 	// +optional
 	TCPKeepalive *TCPKeepalive `json:"tcpKeepalive,omitempty"`
 

@@ -1,10 +1,13 @@
--- Serves Envoy's own TCP sockets to the process next to it (ADRs 0041 and 0100). It continues syscalls.lua.
+-- Serves Envoy's own TCP sockets to the process next to it (ADRs 0041, 0100 and 0103). It continues syscalls.lua.
 -- envoyadmin.SocketClient describes the requests and their results.
 
 -- A page keeps the worker busy for a few milliseconds.
 local PAGE = 4096
 -- A socket is only counted if its buffers and all that it has received are smaller than this.
 local LIGHT = 16384
+-- A lost peer has left this many retransmissions or probes unanswered. Silence alone does not show that, because
+-- the probes of a receiver that is not reading are up to 2 minutes apart.
+local UNANSWERED = 3
 
 -- Visits one page of descriptors. Returns the first one of the next page, or 0.
 local function scan(first, visit)
@@ -53,6 +56,16 @@ local function has_port(ports, get_name)
   return function(fd) return wanted[port_of(fd, get_name)] end
 end
 
+-- Reports whether the peer of a connection has not answered for the socket's total keepalive time.
+local function is_lost(fd)
+  local is_open = read(fd, IPPROTO_TCP, TCP_INFO, info) and info.state ~= TCP_SYN_SENT and info.state ~= TCP_CLOSE
+  if not is_open or math.max(info.retransmits, info.probes) < UNANSWERED then
+    return false
+  end
+  local limit = keepalive_time(fd)
+  return limit and math.min(info.last_ack_recv, info.last_data_recv) >= limit
+end
+
 -- Returns the connections that pass a test.
 local function find(first, test)
   local found = {}
@@ -65,7 +78,7 @@ local function find(first, test)
     -- The descriptor may have been reused before the cookie was read.
     local matches = peer and test(fd) and read(fd, IPPROTO_TCP, TCP_INFO, info)
     if matches then
-      table.insert(found, string.format('{"fd":%d,"cookie":%d,"peer":"%s"}', fd, id, peer))
+      table.insert(found, string.format('{"fd":%d,"cookie":%d,"port":%d,"peer":"%s"}', fd, id, port_of(fd, ffi.C.getsockname), peer))
     end
   end)
   return string.format('{"next":%d,"sockets":[%s]}', next_fd, table.concat(found, ","))
@@ -115,6 +128,7 @@ local handlers = {
   ["/connections"] = function(first) return find(first, peer_of) end,
   ["/accepted"] = function(first, ports) return find(first, has_port(ports, ffi.C.getsockname)) end,
   ["/connected"] = function(first, ports) return find(first, has_port(ports, ffi.C.getpeername)) end,
+  ["/lost"] = function(first) return find(first, is_lost) end,
   ["/closed"] = function(_, sockets) return filter(sockets, function(fd, id) return cookie_of(fd) ~= id end) end,
   ["/abort"] = function(_, sockets) return change(sockets, abort) end,
   ["/shrink"] = function(bytes, sockets) return change(sockets, fix_receive_buffer, bytes) end,

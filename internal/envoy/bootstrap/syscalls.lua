@@ -1,12 +1,13 @@
 -- System calls on Envoy's own TCP sockets, for sockets.lua.
 --
 -- The constants and layouts are those of Linux on amd64 and arm64.
-local SOL_SOCKET, SO_RCVBUF, SO_MEMINFO, SO_COOKIE, SCM_RIGHTS = 1, 8, 55, 57, 1
-local IPPROTO_TCP, TCP_INFO, TCP_LISTEN = 6, 11, 10
+local SOL_SOCKET, SO_RCVBUF, SO_KEEPALIVE, SO_MEMINFO, SO_COOKIE, SCM_RIGHTS = 1, 8, 9, 55, 57, 1
+local IPPROTO_TCP, TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT, TCP_INFO = 6, 4, 5, 6, 11
+local TCP_SYN_SENT, TCP_CLOSE, TCP_LISTEN = 2, 7, 10
 local AF_UNIX, AF_INET, AF_INET6, SOCK_DGRAM, MSG_DONTWAIT = 1, 2, 10, 2, 64
 local SCM_MAX_FD = 253
 
-local ffi, size, info, memory, cookie, address, text
+local ffi, size, number, info, memory, cookie, address, text
 
 -- Runs with the first request, so that an Envoy without the FFI still starts.
 local function declare()
@@ -30,13 +31,14 @@ local function declare()
     };
   ]], SCM_MAX_FD)
   size = ffi.new("uint32_t[1]")
+  number = ffi.new("int32_t[1]")
   cookie = ffi.new("uint64_t[1]")
   address = ffi.new("struct { uint16_t family; uint8_t port[2], ipv4[4], ipv6[16]; }")
   text = ffi.new("char[46]")
   memory = ffi.new("struct { int32_t rmem_alloc, rcvbuf, wmem_alloc, sndbuf, fwd_alloc, wmem_queued; }")
   info = ffi.new([[struct {
-    uint8_t state, unused1[43];
-    uint32_t last_data_sent, last_ack_sent, last_data_recv, unused2[16];
+    uint8_t state, ca_state, retransmits, probes, unused1[40];
+    uint32_t last_data_sent, last_ack_sent, last_data_recv, last_ack_recv, unused2[15];
     uint64_t bytes_acked, bytes_received;
     uint32_t segs_out, segs_in, notsent_bytes;
   }]])
@@ -56,6 +58,18 @@ end
 
 local function cookie_of(fd)
   return read(fd, SOL_SOCKET, SO_COOKIE, cookie) and tonumber(cookie[0]) or 0
+end
+
+local function option(fd, level, name)
+  return read(fd, level, name, number) and number[0] or 0
+end
+
+-- Returns the milliseconds after which keepalive probes give up on a silent peer, or nil if they are disabled.
+local function keepalive_time(fd)
+  if option(fd, SOL_SOCKET, SO_KEEPALIVE) == 0 then
+    return nil
+  end
+  return 1000 * (option(fd, IPPROTO_TCP, TCP_KEEPIDLE) + option(fd, IPPROTO_TCP, TCP_KEEPINTVL) * option(fd, IPPROTO_TCP, TCP_KEEPCNT))
 end
 
 -- Fills address by getsockname or getpeername, and returns its port. That is 0 if the socket has none.

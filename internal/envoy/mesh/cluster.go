@@ -35,9 +35,9 @@ const (
 	maxConnectionAge = time.Hour
 )
 
-// keepalive detects the lost peer of an idle connection within a minute. Sockets have no user timeout,
-// because that would also close a connection whose receiver has paused.
-func keepalive() wire.Keepalive {
+// slowKeepalive is for connections within a pod and to outside servers. Those between pods use [wire.QuickKeepalive].
+// No socket has a user timeout, because that would also close a connection whose receiver has paused.
+func slowKeepalive() wire.Keepalive {
 	return wire.Keepalive{IdleSeconds: 30, IntervalSeconds: 10, Probes: 3}
 }
 
@@ -61,7 +61,7 @@ func newCluster(b *builder, name string, discovery clusterv3.Cluster_DiscoveryTy
 		ConnectTimeout:                durationpb.New(connectTimeout),
 		PerConnectionBufferLimitBytes: wrapperspb.UInt32(bufferLimit),
 		CircuitBreakers:               noBreakers(),
-		UpstreamConnectionOptions:     &clusterv3.UpstreamConnectionOptions{TcpKeepalive: keepalive().Encode()},
+		UpstreamConnectionOptions:     &clusterv3.UpstreamConnectionOptions{TcpKeepalive: wire.QuickKeepalive().Encode()},
 		UpstreamBindConfig: &corev3.BindConfig{
 			SourceAddress:        wire.SocketAddress("0.0.0.0", 0).GetSocketAddress(),
 			LocalAddressSelector: b.Extension("envoy.upstream.local_address_selector.filter_state_override", &overridev3.Config{}),

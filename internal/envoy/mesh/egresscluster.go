@@ -104,6 +104,7 @@ func (n Node) addEgressClusters(b *builder) {
 func (n Node) outsideCluster(b *builder, name string, ipv6 bool) *clusterv3.Cluster {
 	c := newCluster(b, name, clusterv3.Cluster_ORIGINAL_DST, 0) // a fixed buffer would slow down distant servers
 	c.LbPolicy, c.ConnectTimeout = clusterv3.Cluster_CLUSTER_PROVIDED, durationpb.New(outsideConnectTimeout)
+	c.UpstreamConnectionOptions.TcpKeepalive = slowKeepalive().Encode()
 	c.ConnectionPoolPerDownstreamConnection = true // a server may tie a login to a connection
 	if ipv6 {
 		allowIPv6(c)

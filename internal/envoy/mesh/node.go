@@ -36,6 +36,7 @@ type Node struct {
 func (n Node) Resources() ([]*resource.Resource, error) {
 	var b builder
 	application := newCluster(&b, hcm.ApplicationCluster, clusterv3.Cluster_ORIGINAL_DST, n.Buffers.local())
+	application.UpstreamConnectionOptions.TcpKeepalive = slowKeepalive().Encode()
 	application.LbPolicy = clusterv3.Cluster_CLUSTER_PROVIDED
 	// An application may tie a login to a connection. Each inbound connection belongs to one calling pod.
 	application.ConnectionPoolPerDownstreamConnection = true

@@ -174,9 +174,9 @@ func (p Pod) Resources() ([]*resource.Resource, error) {
 // listener returns a listener on the counterpart of port in the pod's slot.
 func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
 	port = uint32(p.Slot.Port(uint16(port)))
-	receive := p.Buffers.local()
+	receive, keepalive := p.Buffers.local(), slowKeepalive()
 	if role == inbound {
-		receive = p.Buffers.Receive
+		receive, keepalive = p.Buffers.Receive, wire.QuickKeepalive()
 	}
 	l := &listenerv3.Listener{
 		Name: p.listenerName(role), StatPrefix: role,
@@ -184,7 +184,7 @@ func (p Pod) listener(role string, port uint32) *listenerv3.Listener {
 		SocketOptions:                        wire.BufferLimits(receive),
 		MaxConnectionsToAcceptPerSocketEvent: wrapperspb.UInt32(wire.AcceptBatch),
 		// On loopback, the probes keep a half-closed connection in the kernel's table of address translations.
-		TcpKeepalive: keepalive().Encode(),
+		TcpKeepalive: keepalive.Encode(),
 		// With SO_REUSEPORT, the application could bind the port and take part of the traffic.
 		EnableReusePort: wrapperspb.Bool(false),
 		// Without SO_REUSEPORT, the worker that wakes first would accept most connections.

@@ -15,9 +15,13 @@ type Keepalive struct {
 	Probes          uint32 // unanswered probes that close the connection
 }
 
+// QuickKeepalive returns the settings that give up on a silent peer after 26 s (ADR 0103). Four probes keep an idle
+// connection open through any outage of less than 12 s.
+func QuickKeepalive() Keepalive { return Keepalive{IdleSeconds: 10, IntervalSeconds: 4, Probes: 4} }
+
 // UserTimeout returns the socket option TCP_USER_TIMEOUT. Linux sends no keepalive probes while data is
 // unacknowledged, so a request to a lost node would otherwise wait for about 15 minutes. The option
-// overrides the probe count, so it must equal the total keepalive time. It also closes a connection
+// overrides the probe count, so it must be at least the total keepalive time. It also closes a connection
 // whose receiver stops reading for that long.
 func (k Keepalive) UserTimeout() *corev3.SocketOption {
 	return socketOption(ipprotoTCP, tcpUserTimeout, min(k.Total().Milliseconds(), math.MaxInt32))

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/mdlayher/netlink"
 
@@ -33,11 +32,10 @@ const (
 	attributeMemory = 7
 	attributeMark   = 15
 
-	messageSize      = 72 // inet_diag_msg
-	stateOffset      = 1
-	unansweredOffset = 3 // idiag_retrans
-	idOffset         = 4
-	inodeOffset      = 68
+	messageSize = 72 // inet_diag_msg
+	stateOffset = 1
+	idOffset    = 4
+	inodeOffset = 68
 
 	idSize         = 48 // inet_diag_sockid, which starts with the local port
 	peerPortOffset = 2
@@ -46,7 +44,6 @@ const (
 
 	lastSentOffset      = 44  // tcpi_last_data_sent in tcp_info, in milliseconds
 	lastReceivedOffset  = 52  // tcpi_last_data_recv
-	lastACKOffset       = 56  // tcpi_last_ack_recv
 	bytesSentOffset     = 120 // tcpi_bytes_acked
 	bytesReceivedOffset = 128 // tcpi_bytes_received
 	unsentOffset        = 144 // tcpi_notsent_bytes
@@ -58,14 +55,12 @@ const (
 
 // Socket is one end of a connection.
 type Socket struct {
-	Listener   uint16 // the port on which Envoy accepted the connection; 0 if Envoy opened it
-	Peer       netip.Addr
-	Inode      uint32        // roughly increases with each new socket
-	Memory     int64         // bytes in the kernel's buffers
-	Closing    bool          // Envoy has ended its direction, and the peer has not acknowledged that yet
-	Unsent     bool          // data waits for the receiver or for the network
-	Unanswered int           // retransmissions or window probes since the last acknowledgment
-	Silence    time.Duration // time since that acknowledgment
+	Listener uint16 // the port on which Envoy accepted the connection; 0 if Envoy opened it
+	Peer     netip.Addr
+	Inode    uint32 // roughly increases with each new socket
+	Memory   int64  // bytes in the kernel's buffers
+	Closing  bool   // Envoy has ended its direction, and the peer has not acknowledged that yet
+	Unsent   bool   // data waits for the receiver or for the network
 
 	Sent, Received int64 // bytes since the connection started
 	ReceivedLast   bool  // the latest data came from the peer
@@ -160,7 +155,7 @@ func parse(message []byte, reserved []uint16) (s Socket, isEnvoys bool) {
 	if err != nil {
 		return s, false
 	}
-	s = Socket{family: message[0], id: [idSize]byte(message[idOffset:]), Unanswered: int(message[unansweredOffset]), Inode: word(message, inodeOffset)}
+	s = Socket{family: message[0], id: [idSize]byte(message[idOffset:]), Inode: word(message, inodeOffset)}
 	s.Closing = closingStates&(uint32(1)<<message[stateOffset]) != 0
 	if s.Peer = netip.AddrFrom16([16]byte(s.id[peerOffset:])); s.family == familyIPv4 {
 		s.Peer = netip.AddrFrom4([4]byte(s.id[peerOffset:]))
@@ -186,7 +181,6 @@ func parse(message []byte, reserved []uint16) (s Socket, isEnvoys bool) {
 // readInfo reads a tcp_info.
 func (s *Socket) readInfo(info []byte) {
 	s.Unsent = word(info, unsentOffset) > 0
-	s.Silence = time.Duration(word(info, lastACKOffset)) * time.Millisecond
 	s.ReceivedLast = word(info, lastReceivedOffset) < word(info, lastSentOffset)
 	if len(info) >= bytesReceivedOffset+8 {
 		s.Sent = int64(binary.NativeEndian.Uint64(info[bytesSentOffset:]))

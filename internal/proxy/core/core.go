@@ -1,7 +1,7 @@
 // Package core wires together the components that run next to an Envoy in both aether-proxy and
 // aether-agent: Envoy's bootstrap, the pod's SVID, the local xDS server, the liveness and export
-// checks, the lingering close, and the probe, metrics and inspection servers. It also defines their flags. Each program adds
-// the source of Envoy's configuration.
+// checks, the lingering close, the search for lost peers, and the probe, metrics and inspection servers. It also defines their
+// flags. Each program adds the source of Envoy's configuration.
 package core
 
 import (
@@ -28,6 +28,7 @@ import (
 	"aether.io/aether/internal/proxy/linger"
 	"aether.io/aether/internal/proxy/liveness"
 	"aether.io/aether/internal/proxy/livestats"
+	"aether.io/aether/internal/proxy/lostpeer"
 	"aether.io/aether/internal/proxy/requesttap"
 	"aether.io/aether/internal/proxy/xds"
 )
@@ -37,7 +38,8 @@ const Grace = 5 * time.Second
 
 // Core holds the shared components. Run its Parts, and call Close afterwards.
 type Core struct {
-	c Config
+	c         Config
+	lostPeers *lostpeer.Closer
 
 	Journal      *journal.Journal
 	Admin        *envoyadmin.Client
@@ -76,6 +78,10 @@ func New(c Config) (*Core, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.lostPeers, err = lostpeer.New(lostpeer.Config{AdminSocket: c.AdminSocket, Mesh: c.Mesh, Log: c.Log, Registerer: c.Metrics})
+	if err != nil {
+		return nil, err
+	}
 	if p.Identity, err = p.newIdentity(); err != nil {
 		return nil, err
 	}
@@ -99,6 +105,7 @@ func (p *Core) Parts() []run.Part {
 		{Name: "request taps", Run: p.Taps.Run},
 		{Name: "Envoy liveness", Run: p.Liveness.Run},
 		{Name: "lingering close", Run: p.Linger.Run},
+		{Name: "lost peers", Run: p.lostPeers.Run},
 	}
 }
 

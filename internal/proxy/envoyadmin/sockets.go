@@ -34,7 +34,7 @@ type Socket struct {
 	SentAgo     int64  `json:"sentAgo"`     // milliseconds since data was sent
 	ReceivedAgo int64  `json:"receivedAgo"` // milliseconds since data arrived
 
-	Peer netip.AddrPort `json:"peer"` // Accepted and Connected set only FD, Cookie and Peer; List omits Peer
+	Peer netip.AddrPort `json:"peer"` // Accepted, Connected and Lost set only FD, Cookie, Port and Peer; List omits Peer
 }
 
 // SocketList describes all TCP sockets of Envoy.
@@ -78,6 +78,13 @@ func (c SocketClient) Connected(ctx context.Context, peers []netip.AddrPort) ([]
 	}
 	list, err := c.pages(ctx, "/connected", ports)
 	return slices.DeleteFunc(list.Sockets, func(s Socket) bool { return !wanted[plain(s.Peer)] }), err
+}
+
+// Lost returns the connections whose peer has answered nothing for their total keepalive time. It omits those without
+// keepalive, and those whose peer has only stopped reading.
+func (c SocketClient) Lost(ctx context.Context) ([]Socket, error) {
+	list, err := c.pages(ctx, "/lost", nil)
+	return list.Sockets, err
 }
 
 // Closed returns the cookies of the sockets that Envoy no longer has.

@@ -46,6 +46,7 @@ func readBackends(e *configv1.GatewayParametersSpec) Backends {
 		ResponseHeaders: wire.HeaderLimit(max(*e.Clients.MaxHeadersKiB, minResponseHeadersKiB)),
 		NoEjection:      !*p.OutlierDetection.Enabled,
 	}
+	pool.QuickProbes = pool.Keepalive == readKeepalive(configv1.EffectiveGatewayParameters(nil, nil).Backends.TCPKeepalive)
 	out := Backends{HTTP1: pool, HTTP2: pool, ExternalNames: *p.AllowExternalNames, UnverifiedTLS: *p.AllowUnverifiedTLS}
 	out.RequestBuffer = uint64(*p.RequestBufferKiB) << 10
 	out.StreamedProcessing = *p.AllowStreamedProcessing

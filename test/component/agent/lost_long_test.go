@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"aether.io/aether/internal/mesh/lostpeer"
 	"aether.io/aether/test/framework/must"
+	"aether.io/aether/test/framework/wait"
 )
 
 // The kernel alone would retransmit for about 15 minutes.
@@ -18,7 +18,7 @@ func TestLongAgentClosesAStreamToALostPeer(t *testing.T) {
 	r, _ := newNoisyRig(t, func(*node) {})
 	conn := must.Get(r.client.DialContext(t.Context(), "tcp", addressOf(r.web, probePort)))(t)
 	defer conn.Close()
-	must.NoError(t, conn.SetDeadline(time.Now().Add(4*lostpeer.Silence)))
+	must.NoError(t, conn.SetDeadline(time.Now().Add(wait.DefaultTimeout)))
 	const request = "GET / HTTP/1.1\r\nHost: web\r\n\r\n"
 	must.Get(io.WriteString(conn, request))(t)
 	must.Get(conn.Read(make([]byte, 1)))(t)

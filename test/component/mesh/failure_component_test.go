@@ -7,18 +7,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"os"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"aether.io/aether/internal/mesh/capture"
-	"aether.io/aether/internal/mesh/lostpeer"
 	"aether.io/aether/internal/mesh/plan"
-	"aether.io/aether/internal/mesh/sockdiag"
+	"aether.io/aether/internal/proxy/lostpeer"
 	"aether.io/aether/test/framework/keypair"
 	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
@@ -97,46 +99,44 @@ func fill(t *testing.T, s stream) (total int64) {
 	}
 }
 
+// closeLostPeers runs that part of the agent until the test ends.
+func (r *rig) closeLostPeers() {
+	closer := must.Get(lostpeer.New(lostpeer.Config{
+		AdminSocket: r.plane.AdminSocket(), Mesh: true, Log: slog.New(slog.NewTextHandler(r.t.Output(), nil)), Registerer: prometheus.NewRegistry(),
+	}))(r.t)
+	var running sync.WaitGroup
+	running.Go(func() { _ = closer.Run(r.t.Context()) }) // returns only the context's error
+	r.t.Cleanup(running.Wait)
+}
+
 func TestOnlyStreamsToALostPeerAreClosed(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, plan.Config{})
 	from, lost, slow, outside := r.pod("web", "front"), r.pod("shop", "lost"), r.pod("shop", "slow"), r.plainPod("shop", "outside")
 	r.sync()
-	connect := func(to *pod) (client, server stream) {
-		l := to.Listen(t, ":3306")
-		client = from.dial(t, to.address(3306))
+	connect := func(to *pod, port uint16) (client, server stream) {
+		l := to.Listen(t, fmt.Sprint(":", port))
+		client = from.dial(t, to.address(port))
 		return client, accept(t, l)
 	}
-	closeLost := func(p *pod, silence time.Duration) int {
-		sockets := must.Get(sockdiag.List(p.Namespace, []netip.Addr{p.IP}))(t)
-		n, err := lostpeer.Close(p.Namespace, sockets, silence)
-		must.NoError(r.t, err)
-		return n
-	}
-	uncaptured, _ := connect(outside)
-	client, server := connect(lost)
-	writer, reader := connect(slow)
+	r.closeLostPeers()
+	uncaptured, _ := connect(outside, 3306)
+	client, server := connect(lost, 3306)
+	idleClient, idleServer := connect(lost, 3307)
+	writer, reader := connect(slow, 3306)
 	written := fill(t, writer)
 
 	must.NoError(r.t, errors.Join(outside.Disconnect(), lost.Disconnect()))
 	uncaptured.send("question")
 	client.send("question")
 	server.send("notification")
-	for _, p := range []*pod{from, lost} {
-		wait.For(t, "lost connections are closed", func() error {
-			if n := closeLost(p, time.Hour); n > 0 {
-				t.Fatalf("%d connections of %s were closed early", n, p.name)
-			}
-			if closeLost(p, time.Millisecond) == 0 {
-				return fmt.Errorf("no connection of %s was closed", p.name)
-			}
-			return nil
-		})
+	for _, s := range []stream{client, server, idleClient, idleServer, uncaptured, reader} {
+		must.NoError(t, s.SetDeadline(time.Now().Add(wait.DefaultTimeout)))
 	}
-	client.ends()
-	server.ends()
+	for _, s := range []stream{client, server, idleClient, idleServer} {
+		s.ends()
+	}
 
-	closeLost(from, time.Millisecond)
 	uncaptured.send("still open")
 	if n, err := io.CopyN(io.Discard, reader.Conn, written); err != nil {
 		t.Errorf("the slow reader received %d of %d bytes: %v", n, written, err)

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/time/rate"
 
 	"aether.io/aether/internal/mesh/agent/warning"
 	"aether.io/aether/internal/mesh/netns"
@@ -25,7 +24,7 @@ import (
 	"aether.io/aether/internal/proxy/pressure"
 )
 
-// refresh is the longest time between two listings of all sockets. It also bounds the delay of closeLost.
+// refresh is the longest time between two listings of all sockets.
 const refresh = 30 * time.Second
 
 // Pod is a pod in which Envoy listens.
@@ -56,8 +55,6 @@ type Enforcer struct {
 	monitor *pressure.Monitor
 	envoy   envoyadmin.SocketClient
 	uploads uploads // only Run uses it
-
-	lostWarning rate.Sometimes
 }
 
 // New returns an Enforcer. Call Run to start it.
@@ -68,7 +65,7 @@ func New(c Config) (*Enforcer, error) {
 	// Prometheus sees no increase in the first sample of a series.
 	closed.WithLabelValues(mesh.ReasonMemoryExceeded)
 	closed.WithLabelValues(mesh.ReasonConnectionsExceeded)
-	e := &Enforcer{c: c, closed: closed, envoy: envoyadmin.NewSocketClient(c.Socket), lostWarning: rate.Sometimes{Interval: time.Hour}}
+	e := &Enforcer{c: c, closed: closed, envoy: envoyadmin.NewSocketClient(c.Socket)}
 	var err error
 	e.monitor, err = pressure.New(pressure.Config{
 		Limits: c.Limits, Heap: c.Heap, Relieve: e.relieve, Shrink: e.envoy.ShrinkBacklogs, Refresh: refresh, Log: c.Log, Registerer: c.Registerer,
@@ -97,7 +94,7 @@ func (e *Enforcer) relieve(ctx context.Context, u pressure.Usage) (pressure.Usag
 	return u, errors.Join(listErr, shedErr)
 }
 
-// list omits the connections that another agent's Envoy has accepted. It also closes those to lost peers.
+// list omits the connections that another agent's Envoy has accepted.
 func (e *Enforcer) list() (sockets []socket, err error) {
 	pods := e.c.Pods()
 	for i := range pods {
@@ -106,7 +103,6 @@ func (e *Enforcer) list() (sockets []socket, err error) {
 		if listErr != nil && !errors.Is(listErr, netns.ErrGone) {
 			err = listErr
 		}
-		e.closeLost(pod, found)
 		own := append(pod.Slot.Ports(), pod.EgressPorts...)
 		for _, s := range found {
 			if s.Listener == 0 || slices.Contains(own, s.Listener) {
