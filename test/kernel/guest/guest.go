@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -73,11 +74,25 @@ func (g guest) arguments() []string {
 	)
 }
 
-// processor selects KVM if this process may use it, and emulation otherwise.
-func (g guest) processor() []string {
+// hasKVM reports whether this process may use KVM with hardware virtualization. Some virtual machines provide
+// /dev/kvm without it, and a stock kernel does not boot there.
+func hasKVM() bool {
+	cpus, err := os.ReadFile("/proc/cpuinfo")
+	flags := strings.Fields(string(cpus))
+	if err != nil || !slices.Contains(flags, "vmx") && !slices.Contains(flags, "svm") {
+		return false
+	}
 	kvm, err := os.OpenFile("/dev/kvm", os.O_RDWR, 0)
-	if err == nil {
-		kvm.Close()
+	if err != nil {
+		return false
+	}
+	kvm.Close()
+	return true
+}
+
+// processor selects KVM if possible, and emulation otherwise.
+func (g guest) processor() []string {
+	if hasKVM() {
 		return []string{"-accel", "kvm", "-cpu", "host", "-smp", "2"}
 	}
 	emulated := []string{"-accel", "tcg", "-cpu", "Westmere,+rdrand"}
