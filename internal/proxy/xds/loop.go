@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy"
+	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
@@ -108,6 +109,9 @@ func (l *loop) run(ctx context.Context) {
 		case <-l.pace.C:
 			l.pacing = false
 			l.tracker.Elapse(paceInterval, l.lastPoll.drain)
+			if l.tracker.HasDelayed() {
+				l.startPoll() // memory may have become free
+			}
 		case <-l.tick.C:
 			l.ticking = false
 			l.checkStalled(ctx)
@@ -222,14 +226,14 @@ func (l *loop) advance(ctx context.Context) {
 
 // schedulePacing tells the tracker the time while Envoy holds replaced listeners.
 func (l *loop) schedulePacing(ctx context.Context) {
-	if l.tracker.HasCopies() && !l.pacing {
+	if l.tracker.IsPacing() && !l.pacing {
 		l.pacing = true
 		l.pace.Reset(paceInterval)
 	}
 	if l.tracker.HasDelayed() && !l.delaying {
-		l.log.LogAttrs(ctx, slog.LevelInfo, "batching new TLS hosts until Envoy frees replaced listeners; a higher memory limit shortens the wait")
+		l.log.LogAttrs(ctx, slog.LevelInfo, "batching new TLS hosts until Envoy has room for another copy of their listener; a higher memory limit shortens the wait")
 	}
-	l.delaying = l.tracker.HasDelayed() || l.delaying && l.tracker.HasCopies() // one message for a series
+	l.delaying = l.tracker.HasDelayed() || l.delaying && l.tracker.IsPacing() // one message for a series
 }
 
 // settle commits once a poll shows that the accepted listeners are serving, or the warming timeout has
@@ -334,7 +338,7 @@ func (l *loop) startPoll() {
 	}
 	l.polling, l.pollStartedAt = true, l.tracker.ListenerReplies()
 	request := pollRequest{
-		ports: l.tracker.Ports(), alive: l.stream != nil, drain: l.cfg.MemoryLimit > 0, clusters: !l.tracker.ClustersAnswered(),
+		ports: l.tracker.Ports(), alive: l.stream != nil, pacing: l.cfg.MemoryLimit > 0, clusters: !l.tracker.ClustersAnswered(),
 	}
 	l.polls <- request // never blocks: capacity is 1 and no poll is outstanding
 }
@@ -348,6 +352,9 @@ func (l *loop) handlePoll(ctx context.Context, v pollResult) {
 		l.log.LogAttrs(ctx, slog.LevelWarn, "cannot determine which ports are bound", slog.Any(logkey.Error, v.portErr))
 	}
 	l.adminFailing = v.err != nil
+	if v.heap > 0 {
+		l.tracker.SetFreeHeap(bootstrap.Config{MemoryLimit: l.cfg.MemoryLimit}.Limits().Heap - v.heap)
+	}
 	var clusters []string
 	for _, n := range v.warming {
 		if n.TypeURL == envoy.ClusterType {

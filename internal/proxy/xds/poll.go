@@ -10,9 +10,9 @@ import (
 
 // pollRequest lists the checks for the poller to run.
 type pollRequest struct {
-	ports []uint32 // ports of the accepted listeners
-	alive bool     // Envoy is connected, so its admin API can be queried
-	drain bool     // also fetch Envoy's drain time
+	ports  []uint32 // ports of the accepted listeners
+	alive  bool     // Envoy is connected, so its admin API can be queried
+	pacing bool     // also fetch Envoy's drain time and heap
 	// clusters means that a cluster may be warming. Envoy withholds its ACK meanwhile, so none is after all ACKs.
 	clusters bool
 }
@@ -24,6 +24,7 @@ type pollResult struct {
 	err     error // admin API error; warming is then unknown
 	portErr error
 	drain   time.Duration // at most maxPacedDrain
+	heap    int64         // bytes that Envoy has allocated; 0 if unknown
 }
 
 // poll runs checks one at a time until ctx is done, so that their I/O never blocks the event loop.
@@ -38,8 +39,9 @@ func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results cha
 			v := pollResult{request: q, drain: maxPacedDrain}
 			if q.alive && s.cfg.AdminSocket != "" {
 				v.warming, v.err = warming(ctx, admin, q.clusters)
-				if q.drain {
+				if q.pacing {
 					v.drain = drainTime(ctx, admin)
+					v.heap, _, _ = admin.Heap(ctx) // the previous value stays in use after an error
 				}
 			}
 			v.bound, v.portErr = envoyadmin.Listening(q.ports)

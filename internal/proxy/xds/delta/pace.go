@@ -23,7 +23,7 @@ const (
 )
 
 // paceListeners returns the items that can be sent now, and delays the others. It is a leaky bucket: half of
-// [Tracker.CopyBudget] is available at once, and the other half over the drain time.
+// the budget is available at once, and the other half over the drain time.
 func (b *Tracker) paceListeners(items []item) []item {
 	s := &b.kinds[kind.Listeners]
 	var ready []item
@@ -35,11 +35,12 @@ func (b *Tracker) paceListeners(items []item) []item {
 		}
 		_, due := s.due[i.name]
 		delete(s.due, i.name)
-		if !due && size >= minPacedBytes && b.mustWait(live, i.res) {
+		hasRoom := size <= b.CopyBudget-b.shortfall && (due || b.copies < b.budget()/2)
+		if size >= minPacedBytes && !hasRoom && b.canWait(live, i.res) {
 			s.delayed[i.name] = struct{}{}
 			continue
 		}
-		b.copies = min(b.copies+size, b.CopyBudget) // Envoy frees any amount within the drain time
+		b.copies = min(b.copies+size, b.budget()) // Envoy frees any amount within the drain time
 		ready = append(ready, i)
 	}
 	return ready
@@ -50,13 +51,10 @@ func copySize(listener *resource.Resource) int64 {
 	return int64(copyBytesPerByte*len(listener.Payload) + copyBytesPerChain*len(l.Chains))
 }
 
-// mustWait reports whether there is no room for the copy that a listener update leaves. A change of existing settings
+// canWait reports whether a listener update may be delayed while there is no room for its copy. A change of existing settings
 // never waits, because it could tighten a check. Hosts that move between chains fail while they wait, because their
 // routes move at once. They therefore have a reserve that new certificates cannot use.
-func (b *Tracker) mustWait(old, next *resource.Resource) bool {
-	if b.copies < b.CopyBudget/2 {
-		return false
-	}
+func (b *Tracker) canWait(old, next *resource.Resource) bool {
 	from, _ := kind.ParseListener(old.Payload)
 	to, _ := kind.ParseListener(next.Payload)
 	removed := make(map[string][]byte, len(from.Chains))
@@ -75,19 +73,28 @@ func (b *Tracker) mustWait(old, next *resource.Resource) bool {
 		delete(removed, name)
 	}
 	onlyNewCertificates := adds && !moves && len(removed) == 0
-	usesReserve := !onlyNewCertificates && b.copies < b.CopyBudget/4*3
+	usesReserve := !onlyNewCertificates && b.copies < b.budget()/4*3
 	from.FilterChainMatcher = to.GetFilterChainMatcher() // it changes with every host
 	return !usesReserve && proto.Equal(from.Listener, to.Listener)
 }
 
-// HasCopies reports whether Envoy may still hold replaced listeners, so that Elapse must be called.
-func (b *Tracker) HasCopies() bool { return b.copies > 0 }
+// SetFreeHeap lowers the budget to the bytes that Envoy can allocate before it refuses connections.
+func (b *Tracker) SetFreeHeap(free int64) {
+	b.shortfall = max(b.CopyBudget-free, 0)
+	b.copies = min(b.copies, b.budget())
+}
+
+// budget has a floor, so that the bucket of a full Envoy still empties.
+func (b *Tracker) budget() int64 { return max(b.CopyBudget-b.shortfall, minPacedBytes) }
+
+// IsPacing reports whether Envoy may still hold replaced listeners or a listener waits, so that Elapse must be called.
+func (b *Tracker) IsPacing() bool { return b.copies > 0 || b.HasDelayed() }
 
 // Elapse accounts for the passing of time, and requeues the delayed listeners once there is room.
 func (b *Tracker) Elapse(d, drainTime time.Duration) {
-	freed := int64(float64(b.CopyBudget/2) * d.Seconds() / max(drainTime.Seconds(), 1))
+	freed := int64(float64(b.budget()/2) * d.Seconds() / max(drainTime.Seconds(), 1))
 	b.copies = max(0, b.copies-freed)
-	if b.copies >= b.CopyBudget/2 {
+	if b.copies >= b.budget()/2 {
 		return
 	}
 	s := &b.kinds[kind.Listeners]

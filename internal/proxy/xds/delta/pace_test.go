@@ -75,3 +75,40 @@ func TestNewChainsAreBatchedWithinTheBudget(t *testing.T) {
 		t.Errorf("after the drain time, sent %q, and %v is pending", got, b.tracker.Pending())
 	}
 }
+
+func TestANewChainWaitsUntilItsCopyFits(t *testing.T) {
+	const drainTime = 10 * time.Minute
+	b, s := newFixture(t, 1), set{}
+	b.tracker.CopyBudget = 64 << 20
+	b.connect()
+	sends := func(r *resource.Resource) bool {
+		s.put(r)
+		b.sent = nil
+		b.tracker.Update(b.diff(s, false))
+		b.settle()
+		return slices.Contains(b.sent, "listener large")
+	}
+	s.put(clusterRes(t, "c", "1"))
+	s.put(endpointsRes(t, "c", "1"))
+	s.put(scopeRes(t, "s", "c", "1"))
+	first := withChains(t, "large", "1", 300)
+	sends(first)
+
+	b.tracker.SetFreeHeap(copySize(first) - 1)
+	next := withChains(t, "large", "1", 301)
+	for range 3 {
+		if sends(next) || !b.tracker.IsPacing() {
+			t.Fatal("the new chain does not wait, although its copy does not fit")
+		}
+		b.tracker.Elapse(drainTime, drainTime)
+	}
+	b.tracker.SetFreeHeap(copySize(first))
+	b.tracker.Elapse(time.Second, drainTime)
+	if !sends(next) {
+		t.Error("the new chain still waits, although its copy fits")
+	}
+	b.tracker.SetFreeHeap(-1)
+	if !sends(withChains(t, "large", "2", 301)) {
+		t.Error("a changed filter chain waits for a full Envoy")
+	}
+}

@@ -23,6 +23,7 @@ type Tracker struct {
 
 	// CopyBudget limits the bytes that Envoy spends on replaced listeners. Zero means no limit.
 	CopyBudget int64
+	shortfall  int64 // the part of CopyBudget that is not free in Envoy's heap
 	copies     int64 // see paceListeners
 
 	epoch string // version prefix, unique to this process
