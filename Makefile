@@ -226,7 +226,7 @@ cluster-up: $(CLUSTER) envoy $(if $(filter none,$(CHART)),,build) ## start the t
 cluster-down: $(CLUSTER) ## remove the test cluster
 	@$(CLUSTER) down
 
-# Also removes the clusters that interrupted stages left in their own network namespaces.
+# Also removes the clusters that interrupted stages and tests have left.
 .PHONY: clusters-down
 clusters-down:
 	@for dir in $(wildcard .build/cluster .build/*-cluster); do AETHER_CLUSTER="$(CURDIR)/$$dir" $(MAKE) cluster-down; done

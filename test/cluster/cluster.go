@@ -89,6 +89,16 @@ func DefaultDir(root string) string {
 	return cmp.Or(os.Getenv("AETHER_CLUSTER"), filepath.Join(root, ".build/cluster"))
 }
 
+// NewDir creates the directory for a test's own cluster in the repository at root. [Cluster.Down] deletes it. If the
+// test is interrupted, its cluster keeps running and owns the network until "make clusters-down" finds it there.
+func NewDir(root string) (string, error) {
+	parent := filepath.Join(root, ".build")
+	if err := os.MkdirAll(parent, 0o755); err != nil {
+		return "", err
+	}
+	return os.MkdirTemp(parent, "*-cluster")
+}
+
 func (c Cluster) path(name string) string { return filepath.Join(c.dir, name) }
 
 // Kubeconfig returns the path of the administrator's kubeconfig.

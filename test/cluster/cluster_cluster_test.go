@@ -19,6 +19,7 @@ import (
 	"aether.io/aether/test/cluster/build"
 	"aether.io/aether/test/cluster/image"
 	"aether.io/aether/test/cluster/network"
+	"aether.io/aether/test/framework/must"
 	"aether.io/aether/test/framework/wait"
 )
 
@@ -78,7 +79,7 @@ func newRig(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &rig{TB: t, config: cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 1, Out: os.Stderr}}
+	r := &rig{TB: t, config: cluster.Config{Root: root, Dir: must.Get(cluster.NewDir(root))(t), Nodes: 1, Out: os.Stderr}}
 	if r.Cluster, err = cluster.In(r.config.Dir); err != nil {
 		t.Fatal(err)
 	}

@@ -63,6 +63,9 @@ func (s suite) runShard(ctx context.Context, r *result) error {
 	cmd.Stdout = io.MultiWriter(s.out, log)
 	cmd.Stderr = cmd.Stdout
 	failure := cmd.Run()
+	if err := removeClusters(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s was interrupted; run the same command to resume", r.shard)
 	}
@@ -81,6 +84,15 @@ func (s suite) runShard(ctx context.Context, r *result) error {
 		r.Outcome = failed
 	}
 	return r.save()
+}
+
+// removeClusters removes the cluster of a test that was interrupted or has crashed. No other could start beside it.
+func removeClusters(ctx context.Context) error {
+	out, err := makeCommand(ctx, "clusters-down").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("make clusters-down: %w\n%s", err, out)
+	}
+	return nil
 }
 
 // selectors are the variables with which a caller could make a shard run fewer tests.

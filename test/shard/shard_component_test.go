@@ -17,8 +17,11 @@ import (
 
 // Each shard appends its name to "ran". It hangs or fails while a file says so.
 const shardRules = `
+clusters-down:
+	@rm -rf ran.cluster
 shard-%:
 	@echo $*$(TESTFLAGS) >> ran
+	@mkdir ran.cluster # fails if an earlier shard has left its cluster
 	@if [ -e edit.$* ]; then echo more >> code.go; fi
 	@if [ -e hang.$* ]; then echo hanging; exec sleep 600; fi
 	@[ ! -e fail.$* ]
@@ -29,7 +32,7 @@ func newRepository(t *testing.T, makefile string, shards ...string) suite {
 	t.Chdir(t.TempDir())
 	must.NoError(t, exec.Command("git", "init", "--quiet").Run())
 	write(t, "Makefile", makefile)
-	write(t, ".gitignore", "ran\nhang.*\nfail.*\nedit.*\n")
+	write(t, ".gitignore", "ran*\nhang.*\nfail.*\nedit.*\n")
 	return suite{shards: shards, records: t.TempDir(), out: t.Output()}
 }
 

@@ -9,7 +9,7 @@ $(error SHARDS names $(filter-out $(ALL_SHARDS),$(SHARDS)), but the shards are: 
 endif
 
 .PHONY: e2e-full e2e-full-status check-shards list-shards $(SHARD) $(addprefix shard-,$(ALL_SHARDS))
-e2e-full: check-shards ## run every test, in shards; a second call runs only what is missing (takes hours; SHARDS='a b')
+e2e-full: check-shards clusters-down ## run every test, in shards; a second call runs only what is missing (takes hours; SHARDS='a b')
 	@exec $(SHARD) run $(SHARDS)
 
 e2e-full-status: $(SHARD) ## print the recorded results for this code, and fail unless every shard has passed

@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -35,9 +34,7 @@ type acmeCluster struct {
 func newACMECluster(t *testing.T) acmeCluster {
 	t.Helper()
 	repository := must.Get(build.Root("."))(t)
-	dir := must.Get(os.MkdirTemp("", "acme"))(t) //nolint:usetesting // Unix socket paths must be short
-	t.Cleanup(func() { must.NoError(t, os.RemoveAll(dir)) })
-	config := cluster.Config{Root: repository, Dir: filepath.Join(dir, "c"), Nodes: 1, Out: t.Output()}
+	config := cluster.Config{Root: repository, Dir: must.Get(cluster.NewDir(repository))(t), Nodes: 1, Out: t.Output()}
 	c := acmeCluster{cluster: must.Get(cluster.In(config.Dir))(t), pebble: startPebble(t)}
 	aether := must.Get(release.New(release.Config{
 		Cluster: c.cluster, Root: repository, Programs: programs.Dir(t), Envoy: programs.Envoy(t), Out: t.Output(),

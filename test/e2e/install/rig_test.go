@@ -43,9 +43,7 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	t.Helper()
 	root := must.Get(build.Root("."))(t)
-	dir := must.Get(os.MkdirTemp("", "install"))(t) //nolint:usetesting // Unix socket paths must be short
-	t.Cleanup(func() { must.NoError(t, os.RemoveAll(dir)) })
-	config := cluster.Config{Root: root, Dir: filepath.Join(dir, "c"), Nodes: 1, Out: t.Output()}
+	config := cluster.Config{Root: root, Dir: must.Get(cluster.NewDir(root))(t), Nodes: 1, Out: t.Output()}
 	c := must.Get(cluster.In(config.Dir))(t)
 	helm := must.Get(build.Helm(root).Find(must.Get(build.Cache())(t)))(t)
 	r := &rig{Rig: pods.In(t, release.Release{Config: release.Config{Cluster: c, Helm: helm}}, "default"), tree: t.TempDir()}

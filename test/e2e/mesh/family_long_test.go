@@ -115,7 +115,7 @@ func newFamilyCluster(t *testing.T, families []network.Family) release.Release {
 	must.NoError(t, err)
 	probe, err := build.Tool(root, "probe")
 	must.NoError(t, err)
-	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 2, Families: families, Out: t.Output()}
+	config := cluster.Config{Root: root, Dir: must.Get(cluster.NewDir(root))(t), Nodes: 2, Families: families, Out: t.Output()}
 	c, err := cluster.In(config.Dir)
 	must.NoError(t, err)
 	rel, err := release.New(release.Config{

@@ -49,7 +49,7 @@ func startCluster(t *testing.T, name, beside string) member {
 	must.NoError(t, err)
 	probe, err := build.Tool(root, "probe")
 	must.NoError(t, err)
-	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 1, Beside: beside, Out: t.Output()}
+	config := cluster.Config{Root: root, Dir: must.Get(cluster.NewDir(root))(t), Nodes: 1, Beside: beside, Out: t.Output()}
 	c, err := cluster.In(config.Dir)
 	must.NoError(t, err)
 	r, err := release.New(release.Config{

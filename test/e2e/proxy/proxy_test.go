@@ -126,7 +126,7 @@ func install(t *testing.T) *pods.Rig {
 	file := filepath.Join(t.TempDir(), "values.yaml")
 	must.NoError(t, os.WriteFile(file, []byte(values), 0o600))
 
-	config := cluster.Config{Root: root, Dir: filepath.Join(t.TempDir(), "c"), Nodes: 1, Out: t.Output()}
+	config := cluster.Config{Root: root, Dir: must.Get(cluster.NewDir(root))(t), Nodes: 1, Out: t.Output()}
 	c, err := cluster.In(config.Dir)
 	must.NoError(t, err)
 	rel, err := release.New(release.Config{

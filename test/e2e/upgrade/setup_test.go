@@ -67,10 +67,7 @@ func newCluster(t *testing.T, from build.Release, config cluster.Config) testClu
 	probe := must.Get(build.Tool(root, "probe"))(t)
 	releasedRoot := must.Get(build.Revision(t.Context(), root, from.Version, t.Output()))(t)
 
-	// The path of t.TempDir contains the test's name, which can make socket paths too long.
-	dir := must.Get(os.MkdirTemp("", "upgrade"))(t) //nolint:usetesting // see above
-	t.Cleanup(func() { must.NoError(t, os.RemoveAll(dir)) })
-	config.Root, config.Dir, config.KubeletSync, config.Out = root, filepath.Join(dir, "c"), kubeletSync, t.Output()
+	config.Root, config.Dir, config.KubeletSync, config.Out = root, must.Get(cluster.NewDir(root))(t), kubeletSync, t.Output()
 	c := must.Get(cluster.In(config.Dir))(t)
 	current := must.Get(release.New(release.Config{
 		Cluster: c, Root: root, Programs: filepath.Join(root, "bin"), Probe: probe, Helm: helm,
