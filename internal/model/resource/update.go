@@ -45,9 +45,12 @@ type Observed struct {
 	EnvoyConnected bool
 	EnvoyVersion   string // version reported by Envoy; empty until it first connects
 	// Configured is true once the currently connected Envoy has applied a full snapshot, either from
-	// the controller or from the last known good state.
+	// the controller, from the last known good state, or from an earlier process.
 	Configured bool
-	Mesh       MeshTrust
+	// Inherited means that Envoy keeps a snapshot from an earlier process, which the last known good state lacks.
+	// The other fields then describe that state, and not the snapshot.
+	Inherited bool
+	Mesh      MeshTrust
 }
 
 // MeshTrust describes the mesh certificates that Envoy has accepted. Its lists are sorted, read-only, and

@@ -50,7 +50,7 @@ import (
 const bootstrap = `
 node: {id: node, cluster: cluster}
 admin: {address: {pipe: {path: DIR/admin.sock, mode: 384}}}
-layered_runtime: {layers: [{name: aether, rtds_layer: {name: aether, rtds_config: {resource_api_version: V3, ads: {}}}}]}
+layered_runtime: {layers: [{name: aether, rtds_layer: {name: aether, rtds_config: {resource_api_version: V3, ads: {}}}}, {name: admin, admin_layer: {}}]}
 dynamic_resources:
   ads_config: {api_type: DELTA_GRPC, transport_api_version: V3, grpc_services: [{envoy_grpc: {cluster_name: xds}}]}
   lds_config: {resource_api_version: V3, ads: {}}

@@ -55,6 +55,9 @@ type loop struct {
 	pollStartedAt uint64
 	adminFailing  bool // the last admin request failed, which has been logged
 
+	marker        marker
+	markerFailing bool // like adminFailing
+
 	pace             *time.Timer
 	pacing, delaying bool // the timer runs; a delayed listener has been logged
 
@@ -122,7 +125,7 @@ func (l *loop) open(st *stream) {
 	}
 	l.stream, l.disconnected, l.lastActivity = st, false, l.cfg.Now()
 	l.firstCommit, l.current.Configured = time.Time{}, false // this may be a new, unconfigured Envoy
-	l.current.EnvoyConnected = true
+	l.current.EnvoyConnected, l.marker = true, markerUnknown
 	l.met.connects.Inc()
 	l.tracker.Open()
 	l.startPoll()
@@ -134,7 +137,7 @@ func (l *loop) close(ctx context.Context, st *stream) {
 	}
 	l.log.LogAttrs(ctx, slog.LevelInfo, "envoy disconnected")
 	l.stream, l.disconnected = nil, true
-	l.current.EnvoyConnected, l.current.Configured = false, false
+	l.current.EnvoyConnected, l.current.Configured, l.current.Inherited = false, false, false
 	l.tracker.Close()
 	if l.update != nil {
 		l.reportPending()
@@ -217,6 +220,7 @@ func (l *loop) advance(ctx context.Context) {
 		l.retry.Reset(l.retryBackoff.Next())
 	}
 	l.schedulePacing(ctx)
+	l.followMarker()
 	l.publish(settled)
 }
 
@@ -335,6 +339,7 @@ func (l *loop) startPoll() {
 	l.polling, l.pollStartedAt = true, l.tracker.ListenerReplies()
 	request := pollRequest{
 		ports: l.tracker.Ports(), alive: l.stream != nil, drain: l.cfg.MemoryLimit > 0, clusters: !l.tracker.ClustersAnswered(),
+		marker: l.dueMarkerCall(), stream: l.stream,
 	}
 	l.polls <- request // never blocks: capacity is 1 and no poll is outstanding
 }
@@ -348,6 +353,7 @@ func (l *loop) handlePoll(ctx context.Context, v pollResult) {
 		l.log.LogAttrs(ctx, slog.LevelWarn, "cannot determine which ports are bound", slog.Any(logkey.Error, v.portErr))
 	}
 	l.adminFailing = v.err != nil
+	l.handleMarker(ctx, v)
 	var clusters []string
 	for _, n := range v.warming {
 		if n.TypeURL == envoy.ClusterType {
@@ -357,7 +363,7 @@ func (l *loop) handlePoll(ctx context.Context, v pollResult) {
 	if sent, _ := l.tracker.Unanswered(); sent && len(clusters) > 0 && l.stalled() {
 		l.tracker.SetWarming(clusters)
 	}
-	if l.stream == nil && len(v.bound) == 0 || l.stream != nil && l.serving() && l.lastPollAt == l.tracker.ListenerReplies() {
+	if l.stream == nil && len(v.bound) == 0 || l.stream != nil && l.serving() && l.lastPollAt == l.tracker.ListenerReplies() && v.markerErr == nil {
 		l.pollBackoff.Reset()
 		return
 	}

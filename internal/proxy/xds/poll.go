@@ -15,6 +15,9 @@ type pollRequest struct {
 	drain bool     // also fetch Envoy's drain time
 	// clusters means that a cluster may be warming. Envoy withholds its ACK meanwhile, so none is after all ACKs.
 	clusters bool
+
+	marker markerCall
+	stream *stream // the stream of the Envoy that marker is for; only compared
 }
 
 type pollResult struct {
@@ -24,6 +27,9 @@ type pollResult struct {
 	err     error // admin API error; warming is then unknown
 	portErr error
 	drain   time.Duration // at most maxPacedDrain
+
+	marker    marker // valid if markerErr is nil
+	markerErr error
 }
 
 // poll runs checks one at a time until ctx is done, so that their I/O never blocks the event loop.
@@ -37,6 +43,7 @@ func (s *Server) poll(ctx context.Context, polls <-chan pollRequest, results cha
 		case q := <-polls:
 			v := pollResult{request: q, drain: maxPacedDrain}
 			if q.alive && s.cfg.AdminSocket != "" {
+				v.marker, v.markerErr = q.marker.do(ctx, admin)
 				v.warming, v.err = warming(ctx, admin, q.clusters)
 				if q.drain {
 					v.drain = drainTime(ctx, admin)

@@ -107,6 +107,7 @@ func (s *Server) restore(ctx context.Context, tracker *delta.Tracker) (*lastgood
 		return store, nil
 	}
 	tracker.Restore(im)
+	tracker.Truncated = lost > 0
 	s.mu.Lock()
 	s.image = im
 	s.observed.Version, s.observed.Refused = im.Version, tracker.Rejected()

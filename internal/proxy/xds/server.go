@@ -252,7 +252,7 @@ func (s *Server) observe(o resource.Observed) {
 
 func equal(a, b resource.Observed) bool {
 	return a.Version == b.Version && a.EnvoyConnected == b.EnvoyConnected && a.EnvoyVersion == b.EnvoyVersion &&
-		a.Configured == b.Configured && slices.Equal(a.BoundPorts, b.BoundPorts) &&
+		a.Configured == b.Configured && a.Inherited == b.Inherited && slices.Equal(a.BoundPorts, b.BoundPorts) &&
 		slices.Equal(a.Pending, b.Pending) && slices.Equal(a.Refused, b.Refused) &&
 		slices.Equal(a.Mesh.Roots, b.Mesh.Roots) && slices.Equal(a.Mesh.Issuers, b.Mesh.Issuers)
 }

@@ -12,16 +12,21 @@ import (
 // until the next Update.
 func (b *Tracker) Ahead() bool { return b.ahead }
 
+// Withholding reports whether a connected Envoy gets nothing until the next Update, because it is ahead or because
+// there is no configuration to send.
+func (b *Tracker) Withholding() bool { return b.open && !b.serving() }
+
 // serving reports whether responses may be sent.
 func (b *Tracker) serving() bool { return b.open && b.loaded && !b.ahead }
 
-// checkAhead compares the versions that Envoy reports for a kind with the restored state.
+// checkAhead compares the versions that Envoy reports for a kind with the restored state. The versions do not reveal
+// every update, such as a removal, so an Envoy that outlived the end of the store always counts as ahead.
 func (b *Tracker) checkAhead(s *state) {
 	if !b.restored {
 		return
 	}
 	for name, claimed := range s.claimed {
-		if !strings.HasPrefix(claimed, b.epoch+"-") && !s.explains(name, claimed) {
+		if !strings.HasPrefix(claimed, b.epoch+"-") && (b.Truncated || !s.explains(name, claimed)) {
 			b.ahead = true
 			return
 		}

@@ -25,6 +25,9 @@ type Tracker struct {
 	CopyBudget int64
 	copies     int64 // see paceListeners
 
+	// Truncated means that the restored state lacks its last updates.
+	Truncated bool
+
 	epoch string // version prefix, unique to this process
 	nonce uint64 // nonce of the latest response
 
