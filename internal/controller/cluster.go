@@ -139,7 +139,7 @@ func (k *cluster) setupCAStorage() error {
 	k.platform.caLocation = "Secret " + namespace + "/" + cfg.CASecret
 	k.platform.caStore, k.platform.term = secret, k.term
 	if !cfg.ExternalCA {
-		k.platform.caUpdater = secret
+		k.platform.caUpdater, k.platform.caRepair = secret, cakube.Repair(namespace, cfg.CASecret)
 	}
 	k.platform.staleBundles = bundle.StaleNamespaces
 	k.platform.caPublisher = leaderPublisher{bundle, k.term}

@@ -34,7 +34,8 @@ type platform struct {
 	provisioner pipeline.Provisioner
 	statusSink  status.Sink
 
-	caLocation  string // file or Secret name, for messages
+	caLocation  string    // file or Secret name, for messages
+	caRepair    ca.Repair // zero in external mode
 	caStore     ca.Store
 	caUpdater   ca.Updater // nil in external mode
 	caRecords   ca.RecordStore

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"aether.io/aether/internal/controller/problem"
 	"aether.io/aether/internal/controller/rotation"
 	"aether.io/aether/internal/kube/event"
 )
@@ -47,10 +48,17 @@ func (c *controller) observeFleet() rotation.Fleet {
 
 // reportCAFault reports that the CA cannot be loaded or published. Nil means that it has recovered.
 func (c *controller) reportCAFault(err error) {
-	c.problems.SetCA(c.platform.caLocation, err, c.ca.CanServe())
-	if err != nil {
-		c.recordCAEvent(corev1.EventTypeWarning, rotation.ReasonUnusable, err.Error())
+	hasLastGood := c.ca.CanServe()
+	advice := c.platform.caRepair.Advice(err, hasLastGood)
+	c.problems.SetCA(c.platform.caLocation, problem.CAFault{Err: err, HasLastGood: hasLastGood, Advice: advice})
+	if err == nil {
+		return
 	}
+	note := err.Error()
+	if advice != "" {
+		note += "; " + advice
+	}
+	c.recordCAEvent(corev1.EventTypeWarning, rotation.ReasonUnusable, note)
 }
 
 // recordCAEvent emits an Event about the CA Secret. It does nothing in standalone mode.

@@ -66,6 +66,7 @@ func (c *controller) setupStandalone() error {
 		sweepStatuses:   statuses.KeepOnly,
 		linter:          linter,
 		caLocation:      state.CA(),
+		caRepair:        ca.FileStore{Dir: state.CA()}.Repair(state.PIDFile("controller")),
 		caStore:         ca.FileStore{Dir: state.CA()},
 		caUpdater:       ca.FileStore{Dir: state.CA()},
 		caRecords:       ca.RecordFile{Path: state.CARotation()},

@@ -1,11 +1,14 @@
 package check
 
 import (
+	"cmp"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
+	"aether.io/aether/internal/identity/ca"
 	cakube "aether.io/aether/internal/identity/ca/kube"
 	"aether.io/aether/internal/identity/svid"
 	"aether.io/aether/internal/model/plural"
@@ -29,10 +32,18 @@ func checkCASecret(f *facts, v *verdict) {
 	case a.invalid != nil && f.externalCA:
 		v.fail("%s: %v", name, a.invalid).fix("store a valid CA certificate and its chain in tls.crt, and its key in tls.key; a cert-manager Certificate needs isCA: true")
 	case a.invalid != nil:
-		v.fail("%s: %v", name, a.invalid).fix("restore it from a backup, or delete it and restart the controller to create a new CA")
+		v.fail("%s: %v", name, a.invalid).fix("%s", f.caAdvice(a.invalid))
 	default:
 		v.ok("%s holds a valid CA: %s", name, a.chain[0].Subject)
 	}
+}
+
+// caAdvice returns the fix for an invalid CA Secret that the controller manages.
+func (f *facts) caAdvice(invalid error) string {
+	repair := cakube.Repair(f.namespace, f.caSecretName)
+	// A replica stays Ready if its clock is set back to before the start of its CA.
+	hasLastGood := !errors.Is(invalid, ca.ErrNotYetValid) && slices.ContainsFunc(f.controllers, func(p *pod) bool { return p.ready })
+	return cmp.Or(repair.Advice(invalid, hasLastGood), "to create a new CA, run: "+repair.Discard+" && "+repair.Restart)
 }
 
 // requiredRoots returns the fingerprints that every trust bundle must have: those that all ready replicas

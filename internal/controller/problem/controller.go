@@ -13,21 +13,30 @@ import (
 	"aether.io/aether/internal/source"
 )
 
-// SetCA reports a fault in the CA stored at location, or clears it if err is nil. hasLastGood says
-// whether an earlier CA is still loaded.
-func (t *Tracker) SetCA(location string, err error, hasLastGood bool) {
+// CAFault describes why the stored CA is unusable.
+type CAFault struct {
+	Err         error  // nil if the CA is usable
+	HasLastGood bool   // an earlier CA is still loaded
+	Advice      string // the fix; optional
+}
+
+// SetCA reports a fault in the CA stored at location, or clears it if f.Err is nil.
+func (t *Tracker) SetCA(location string, f CAFault) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	k := topic{category: caFault}
-	if err == nil {
+	if f.Err == nil {
 		t.resolve(k, journal.CAReady, "CA is good again")
 		return
 	}
 	effect := "no proxy can connect until the CA is fixed"
-	if hasLastGood {
+	if f.HasLastGood {
 		effect = "the last known good CA stays in use until the controller restarts"
 	}
-	cause := strings.TrimPrefix(err.Error(), location+": ") // File already names the location
+	if f.Advice != "" {
+		effect += "; " + f.Advice
+	}
+	cause := strings.TrimPrefix(f.Err.Error(), location+": ") // File already names the location
 	t.report(k, source.Problem{Severity: source.Refused, File: location, Message: cause + "; " + effect})
 }
 

@@ -49,11 +49,11 @@ func TestManifestProblemsAreReportedOnce(t *testing.T) {
 func TestCAProblemLastsUntilFixed(t *testing.T) {
 	p := newTracker()
 	p.SetManifests([]source.Problem{{Severity: source.Refused, File: "a.yaml", Message: "cannot be read"}})
-	p.SetCA("/state/ca", errors.New("/state/ca: CA does not parse"), true)
+	p.SetCA("/state/ca", CAFault{Err: errors.New("/state/ca: CA does not parse"), HasLastGood: true})
 	if list := p.List(); len(list) != 2 || list[0].File != "/state/ca" || !strings.Contains(list[0].Message, "last known good CA stays in use") {
 		t.Errorf("problems %v", list)
 	}
-	p.SetCA("/state/ca", nil, true)
+	p.SetCA("/state/ca", CAFault{})
 	if list := p.List(); len(list) != 1 {
 		t.Errorf("problems after the fix: %v", list)
 	}

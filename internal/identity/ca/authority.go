@@ -160,7 +160,8 @@ func (a *Authority) refresh(ctx context.Context) error {
 		err = nil
 	}
 	if err == nil {
-		err = a.stored.target().checkExpiry(a.cfg.Now())
+		now, target := a.cfg.Now(), a.stored.target()
+		err = cmp.Or(target.checkExpiry(now), target.checkStart(now)) // the clock can step in both directions
 	}
 	roots := a.Roots()
 	var unpublished error
@@ -328,10 +329,11 @@ func (a *Authority) Fault() error {
 	return a.fault
 }
 
-// CanServe reports whether an unexpired CA is loaded, regardless of Fault.
+// CanServe reports whether a CA is loaded that is valid now, regardless of Fault.
 func (a *Authority) CanServe() bool {
-	_, err := usable(a.serverIssuer(), a.cfg.Now())
-	return err == nil
+	now := a.cfg.Now()
+	is, err := usable(a.serverIssuer(), now)
+	return err == nil && is.checkStart(now) == nil
 }
 
 // Usable returns an error if no CA has been loaded and published yet, if the CA has expired, or if

@@ -4,6 +4,8 @@ import (
 	"crypto/elliptic"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,5 +84,35 @@ func TestNextCAStartsAfterThePreviousOne(t *testing.T) {
 	}
 	if r := a.Rotation(); r.Target.NotAfter.Sub(r.RenewAt) != 100*time.Hour {
 		t.Errorf("a CA for 300h that expires at %s is due at %s", r.Target.NotAfter, r.RenewAt)
+	}
+}
+
+func TestCAFromAClockThatWasAheadIsReportedAndNotReplaced(t *testing.T) {
+	var clock wallclock.Clock
+	clock.Step(365 * 24 * time.Hour)
+	c := newCluster(t)
+	a := must.Get(ca.New(ca.Config{Store: secretStore{c}, Updater: secretStore{c}, TrustDomain: domain(t), Now: clock.Now}))(t)
+	c.refresh(a)
+	generated := c.secret
+	clock.Step(-365 * 24 * time.Hour)
+
+	repair := ca.Repair{Discard: "discard", Restart: "restart"}
+	expect := func(command string) {
+		t.Helper()
+		err := a.Refresh(t.Context())
+		if advice := repair.Advice(err, a.CanServe()); !errors.Is(err, ca.ErrNotYetValid) || !strings.HasSuffix(advice, "run: "+command) {
+			t.Fatalf("got %v with the advice %q, want the command %q", err, advice, command)
+		}
+	}
+	expect("discard && restart")
+	if !c.secret.Equal(generated) {
+		t.Fatal("the CA was replaced")
+	}
+	c.secret = ca.Material{}
+	expect("restart")
+	clock.Step(time.Minute)
+	expect("restart") // the CA is not written back
+	if !c.replica(auto).CanServe() {
+		t.Error("a restarted controller has no valid CA")
 	}
 }

@@ -121,9 +121,10 @@ func newIssuer(chain []*x509.Certificate, key crypto.Signer, td svid.TrustDomain
 			return nil, fmt.Errorf("%w: %s", ErrNotCA, c.Subject)
 		case c.KeyUsage == 0 && n < len(chain)-1: // clients reject such an SVID chain (X509-SVID section 4.3)
 			return nil, fmt.Errorf("%w: intermediate %s has no key usage; reissue it with keyCertSign", ErrNotCA, c.Subject)
-		case now.Before(c.NotBefore):
-			return nil, fmt.Errorf("%w: %s becomes valid at %s", ErrNotYetValid, c.Subject, c.NotBefore)
 		}
+	}
+	if err := certs.checkStart(now); err != nil {
+		return nil, err
 	}
 	is := &issuer{certs, key}
 	if is.expired(now) {
@@ -133,6 +134,16 @@ func newIssuer(chain []*x509.Certificate, key crypto.Signer, td svid.TrustDomain
 		return nil, err
 	}
 	return is, nil
+}
+
+// checkStart returns ErrNotYetValid, naming the certificate, if the chain is not valid yet.
+func (c *certificates) checkStart(now time.Time) error {
+	for _, cert := range c.chain {
+		if now.Before(cert.NotBefore) {
+			return fmt.Errorf("%w: %s becomes valid at %s", ErrNotYetValid, cert.Subject, cert.NotBefore)
+		}
+	}
+	return nil
 }
 
 // checkExpiry returns ErrExpired, naming the certificate, if the chain has expired.

@@ -17,11 +17,15 @@ const deletionGrace = 10 * time.Second
 var ErrRetired = errors.New("the stored CA was retired by an earlier rotation, and may come from a backup")
 
 // restoreDeleted writes the CA in use back to an empty Store. Until that is due, and for an externally
-// managed CA, it returns absent. The caller must hold storage.
+// managed CA, it returns absent. It also does for a CA that is not valid yet, which an operator deletes in order to
+// replace it. The caller must hold storage.
 func (a *Authority) restoreDeleted(ctx context.Context, absent error) (Material, error) {
 	now := a.cfg.Now()
 	if a.absentSince.IsZero() {
 		a.absentSince = now
+	}
+	if err := a.stored.current.checkStart(now); err != nil {
+		return Material{}, fmt.Errorf("%w; the loaded %w", absent, err)
 	}
 	if a.cfg.Updater == nil || now.Sub(a.absentSince) < deletionGrace {
 		return Material{}, absent

@@ -62,6 +62,16 @@ func NewSecret(c SecretConfig) (*Secret, error) {
 	return &Secret{secrets: client.Secrets(c.Namespace), name: c.Name, external: c.External}, nil
 }
 
+// Repair returns the commands for a CA Secret that the controller manages. A rolling restart would not do, because the
+// old replicas would keep their CA while the new ones start.
+func Repair(namespace, name string) ca.Repair {
+	kubectl := "kubectl --namespace " + namespace
+	return ca.Repair{
+		Discard: kubectl + " delete secret " + name,
+		Restart: kubectl + " delete pods --selector app.kubernetes.io/name=aether,app.kubernetes.io/component=controller",
+	}
+}
+
 // Load implements ca.Store.
 func (s *Secret) Load(ctx context.Context) (ca.Material, error) {
 	secret, err := s.secrets.Get(ctx, s.name, metav1.GetOptions{})
