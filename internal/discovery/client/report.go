@@ -21,6 +21,10 @@ func (v *supervisor) facts() health.Facts {
 	if v.cfg.ExtraChecks != nil {
 		others = v.cfg.ExtraChecks.Checks()
 	}
+	var certificates *health.MeshCertificates
+	if v.observed.Configured && !v.observed.Inherited {
+		certificates = &health.MeshCertificates{NotAfter: v.observed.Mesh.NotAfter}
+	}
 	return health.Facts{
 		Configured:   v.observed.Configured,
 		Version:      v.observed.Version,
@@ -34,6 +38,8 @@ func (v *supervisor) facts() health.Facts {
 		SVIDErr:      v.cfg.Identity.Failure(),
 		StreamErr:    v.streamErr,
 		ExtraChecks:  others,
+
+		MeshCertificates: certificates,
 	}
 }
 

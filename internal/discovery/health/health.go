@@ -54,6 +54,13 @@ type State struct {
 	Since   time.Time     `json:"since"` // when State or Reason last changed
 	Version string        `json:"version,omitempty"`
 	Checks  []fleet.Check `json:"checks"`
+	// MeshCertificates is nil if the proxy does not know which certificates Envoy has, or is too old to report them.
+	MeshCertificates *MeshCertificates `json:"meshCertificates,omitempty"`
+}
+
+// MeshCertificates describes the SVIDs from the built-in CA that Envoy uses for mesh connections.
+type MeshCertificates struct {
+	NotAfter time.Time `json:"notAfter,omitzero"` // when the first of them expires; zero if there is none
 }
 
 // Facts holds the inputs that determine a State.
@@ -69,6 +76,8 @@ type Facts struct {
 	Expired      bool  // the SVID has expired
 	SVIDErr      error // error from the last bootstrap attempt
 	StreamErr    error // why there is no stream
+
+	MeshCertificates *MeshCertificates // passed through
 
 	ExtraChecks []fleet.Check // checks from other components; passed through without affecting the state
 }
@@ -106,7 +115,7 @@ func (f Facts) reason() string {
 
 // Next returns the state that follows s, given f. Unchanged states and checks keep their timestamps.
 func (s State) Next(f Facts, now time.Time) State {
-	next := State{State: Ready, Reason: f.reason(), Since: s.Since, Version: f.Version}
+	next := State{State: Ready, Reason: f.reason(), Since: s.Since, Version: f.Version, MeshCertificates: f.MeshCertificates}
 	switch {
 	case !f.Configured || !f.Envoy || f.Unresponsive:
 		next.State = NotReady

@@ -1,5 +1,7 @@
 package resource
 
+import "time"
+
 // OwnTypePrefix is the type URL prefix of Aether-specific resources, such as the trust bundle. They
 // are sent, versioned and persisted like other resources, but are never passed to Envoy.
 const OwnTypePrefix = "type.googleapis.com/coxswain."
@@ -58,4 +60,6 @@ type Observed struct {
 type MeshTrust struct {
 	Roots   []string // fingerprints of the roots that verify peers
 	Issuers []string // authority key IDs of the SVIDs
+	// NotAfter is when the first of the SVIDs expires, or zero.
+	NotAfter time.Time
 }

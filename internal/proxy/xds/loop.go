@@ -307,6 +307,7 @@ func (l *loop) publish(settled bool) {
 	l.met.connected.Set(connected)
 	l.met.refused.Set(float64(len(l.current.Refused)))
 	l.met.pending.Set(float64(len(l.current.Pending)))
+	l.met.setExpiry(l.current.Mesh.NotAfter)
 	l.observe(l.current)
 }
 

@@ -42,6 +42,9 @@ func (m meshSecrets) update(im *lastgood.Image, names []resource.Name) (changed 
 		if leaf != nil {
 			t.Issuers = []string{hex.EncodeToString(leaf.AuthorityKeyId)}
 		}
+		if leaf != nil && len(leaf.URIs) > 0 { // a placeholder has no SPIFFE ID
+			t.NotAfter = leaf.NotAfter
+		}
 		m[name] = t
 	}
 	return changed
@@ -51,6 +54,9 @@ func (m meshSecrets) update(im *lastgood.Image, names []resource.Name) (changed 
 func (m meshSecrets) trust() (all resource.MeshTrust) {
 	for _, t := range m {
 		all.Roots, all.Issuers = append(all.Roots, t.Roots...), append(all.Issuers, t.Issuers...)
+		if !t.NotAfter.IsZero() && (all.NotAfter.IsZero() || t.NotAfter.Before(all.NotAfter)) {
+			all.NotAfter = t.NotAfter
+		}
 	}
 	slices.Sort(all.Issuers)
 	all.Issuers = slices.Compact(all.Issuers)

@@ -1,6 +1,9 @@
 package xds
 
 import (
+	"math"
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -12,6 +15,7 @@ type metrics struct {
 	refused   prometheus.Gauge
 	pending   prometheus.Gauge
 	lastGood  prometheus.Gauge
+	expiry    prometheus.Gauge
 }
 
 func newMetrics(reg prometheus.Registerer) (*metrics, error) {
@@ -30,14 +34,25 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 		refused:   gauge("refused_resources", "Number of resources that Envoy currently rejects."),
 		pending:   gauge("pending_resources", "Resources that Envoy accepted and that are still warming."),
 		lastGood:  gauge("last_good_bytes", "Size of the last known good configuration file, in bytes."),
+		expiry:    gauge("mesh_certificate_expiry_timestamp_seconds", "Unix time at which Envoy's first mesh certificate from the built-in CA expires, or +Inf if none is known."),
 	}
+	m.setExpiry(time.Time{})
 	if reg == nil {
 		return m, nil
 	}
-	for _, c := range []prometheus.Collector{m.answers, m.connects, m.connected, m.refused, m.pending, m.lastGood} {
+	for _, c := range []prometheus.Collector{m.answers, m.connects, m.connected, m.refused, m.pending, m.lastGood, m.expiry} {
 		if err := reg.Register(c); err != nil {
 			return nil, err //nolint:wrapcheck // the error names the metric
 		}
 	}
 	return m, nil
+}
+
+// setExpiry exports when the first mesh certificate expires. The zero time means that there is none.
+func (m *metrics) setExpiry(at time.Time) {
+	seconds := math.Inf(1)
+	if !at.IsZero() {
+		seconds = float64(at.Unix())
+	}
+	m.expiry.Set(seconds)
 }

@@ -114,6 +114,7 @@ func (s *Server) restore(ctx context.Context, tracker *delta.Tracker) (*lastgood
 	s.mesh.update(im, slices.Collect(maps.Keys(im.Resources)))
 	s.observed.Mesh = s.mesh.trust()
 	s.mu.Unlock()
+	s.met.setExpiry(s.Observed().Mesh.NotAfter)
 	s.log.LogAttrs(ctx, slog.LevelInfo, "restored the last known good configuration",
 		slog.String(logkey.Version, im.Version), slog.Int(logkey.Count, len(im.Resources)))
 	return store, nil

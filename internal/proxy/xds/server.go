@@ -254,5 +254,5 @@ func equal(a, b resource.Observed) bool {
 	return a.Version == b.Version && a.EnvoyConnected == b.EnvoyConnected && a.EnvoyVersion == b.EnvoyVersion &&
 		a.Configured == b.Configured && a.Inherited == b.Inherited && slices.Equal(a.BoundPorts, b.BoundPorts) &&
 		slices.Equal(a.Pending, b.Pending) && slices.Equal(a.Refused, b.Refused) &&
-		slices.Equal(a.Mesh.Roots, b.Mesh.Roots) && slices.Equal(a.Mesh.Issuers, b.Mesh.Issuers)
+		slices.Equal(a.Mesh.Roots, b.Mesh.Roots) && slices.Equal(a.Mesh.Issuers, b.Mesh.Issuers) && a.Mesh.NotAfter.Equal(b.Mesh.NotAfter)
 }

@@ -68,6 +68,7 @@ func TestAgent(t *testing.T) {
 		{"the CA rotates without losing a request", r.rotation},
 		{"the agent rejoins after missing a whole rotation", r.missedRotation},
 		{"the agent restarts while the servers are down", r.agentRestart},
+		{"it restarts with damaged stores", r.damagedStores},
 		{"Envoy restarts", r.envoyRestart},
 		{"the agent's pod is replaced", r.podReplacement},
 		{"the namespace leaves and rejoins without losing a request", r.leaveAndRejoin},
@@ -277,12 +278,34 @@ func (r *rig) agentRestart(t *testing.T) {
 	r.stopAgent()
 	r.startAgent()
 	r.awaitHealth(t, health.Degraded, health.Disconnected)
+	if c := r.health().MeshCertificates; c == nil || !c.NotAfter.After(time.Now()) {
+		t.Errorf("the agent reports the mesh certificates %+v, want their expiry", c)
+	}
 	r.await(t, "the rules to be adopted", func() error { return expect(r.pods()["web"].Strict && r.pods()["client"].Strict, true) })
 	r.await(t, "an access log entry", func() error { return expect(logged(), true) })
 	r.stopServers = r.cluster.serve()
 	r.awaitHealth(t, health.Degraded, agent.InvalidMeshConfig)
 	stop()
 	must.NoError(t, os.Remove(invalid))
+}
+
+// damagedStores does not sustain requests. Without Envoy's store, the agent captures destinations only once Envoy has
+// accepted them again.
+func (r *rig) damagedStores(t *testing.T) {
+	stop := r.sustain(t, func() error { return strict(r.web) })
+	r.stopServers()
+	for _, stores := range []string{"last-good", "*/last-good"} { // Envoy's, and then also those of the streams
+		r.stopAgent()
+		for _, path := range append(must.Get(filepath.Glob(filepath.Join(r.config.LastGoodDir, stores)))(t), filepath.Join(r.config.LastGoodDir, "last-good")) {
+			must.NoError(t, os.Truncate(path, 20))
+		}
+		r.startAgent()
+		r.awaitHealth(t, health.Degraded, health.Disconnected)
+		r.await(t, "a request", r.meshed)
+	}
+	r.stopServers = r.cluster.serve()
+	r.awaitHealth(t, health.Ready, "")
+	stop()
 }
 
 func (r *rig) envoyRestart(t *testing.T) {
