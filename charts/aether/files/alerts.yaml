@@ -7,6 +7,19 @@
   annotations:
     summary: No Aether controller is running or can be scraped. Proxies get no route or endpoint updates, and new proxies cannot start.
     first_step: kubectl --namespace ${NAMESPACE} describe pods --selector app.kubernetes.io/component=controller
+# The value is a Unix time, or +Inf without certificates. Agents of 0.4.0 and earlier have only the second metric.
+- alert: AetherMeshCertificatesNotRenewed
+  expr: |
+    min(
+      aether_xds_mesh_certificate_expiry_timestamp_seconds{${RELEASE}} < +Inf
+      or aether_agent_svid_earliest_expiry_timestamp_seconds{${RELEASE}, job="aether-agent"} < +Inf
+    )
+    unless on () (up{${RELEASE}, job="aether-controller"} == 1)
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: No Aether controller renews the mesh's certificates. New mesh connections fail from {{ $value | humanizeTimestamp }}.
+    first_step: aetherctl check --release-namespace ${NAMESPACE}
 # A pod that is deleted or unscheduled has no series at all. Proxies of 0.3.0 and earlier lack aether_proxy_serving.
 - alert: AetherNoProxyServing
   expr: |

@@ -72,6 +72,9 @@ spec:
 {{- else if eq (toString (.Values.mesh.registrar).replicas) "0" }}
 {{- $disabled = append $disabled "AetherRegistrarDown" }}
 {{- end }}
+{{- if or (not (include "aether.mesh" .)) .Values.spire.enabled }}
+{{- $disabled = append $disabled "AetherMeshCertificatesNotRenewed" }}
+{{- end }}
 {{- $rules := list }}
 {{- $unknown := $disabled }}
 {{- range $alerts }}

@@ -66,9 +66,10 @@ func TestDisabledComponentsDoNotAlert(t *testing.T) {
 		"sharedProxy.replicas=0":          {"AetherNoProxyServing"},
 		"sharedProxy.replicas=null":       nil,
 		"dedicatedGateways.enabled=false": {"AetherDedicatedGatewayDown"},
-		"mesh.enabled=false":              {"AetherRegistrarDown", "AetherAgentsDown", "AetherNodeWithoutAgent"},
+		"mesh.enabled=false":              {"AetherMeshCertificatesNotRenewed", "AetherRegistrarDown", "AetherAgentsDown", "AetherNodeWithoutAgent"},
 		"mesh.registrar.replicas=0":       {"AetherRegistrarDown"},
 
+		"spire.enabled=true,spire.trustDomain=example.org":            {"AetherMeshCertificatesNotRenewed"},
 		"sharedProxy.replicas=0,sharedProxy.autoscaling.enabled=true": nil,
 	} {
 		remaining := monitoring.Rules(t, render(t, "--set", all, "--set", values))

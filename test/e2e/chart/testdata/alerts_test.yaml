@@ -15,6 +15,36 @@ tests:
       - expr: 'count by (release_namespace) (ALERTS{alertname="AetherControllerDown", alertstate="firing"})'
         eval_time: 16m
         exp_samples: [{labels: '{release_namespace="aether-system"}', value: 1}]
+  # The controller vanishes. An older agent has the first certificate, and later only a Gateway has one.
+  - interval: 1m
+    input_series:
+      - {series: 'up{release_namespace="aether-system", job="aether-controller", pod="a"}', values: 1x9 stale}
+      - {series: 'up{release_namespace="other", job="aether-controller", pod="c"}', values: 1x50}
+      - {series: 'aether_agent_svid_earliest_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-agent", pod="old"}', values: 46800x20 stale}
+      - {series: 'aether_xds_mesh_certificate_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-shared-proxy", pod="p"}', values: 50400x30 stale}
+      - {series: 'aether_xds_mesh_certificate_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-agent", pod="idle"}', values: Inf+0x50}
+    promql_expr_test:
+      - expr: 'count(ALERTS{alertname="AetherMeshCertificatesNotRenewed", alertstate="firing"})'
+        eval_time: 13m
+        exp_samples: []
+      - expr: 'count(ALERTS{alertname="AetherMeshCertificatesNotRenewed", alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: []
+    alert_rule_test:
+      - alertname: AetherMeshCertificatesNotRenewed
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {release_namespace: aether-system, severity: warning}
+            exp_annotations:
+              summary: No Aether controller renews the mesh's certificates. New mesh connections fail from 1970-01-01 13:00:00 +0000 UTC.
+              first_step: aetherctl check --release-namespace aether-system
+      - alertname: AetherMeshCertificatesNotRenewed
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {release_namespace: aether-system, severity: warning}
+            exp_annotations:
+              summary: No Aether controller renews the mesh's certificates. New mesh connections fail from 1970-01-01 14:00:00 +0000 UTC.
+              first_step: aetherctl check --release-namespace aether-system
   # The last shared-proxy target fails, and then vanishes.
   - interval: 1m
     input_series:
