@@ -42,3 +42,21 @@ proxy-b: nothing listens there
 		t.Errorf("got\n%s, want\n%s", got, want)
 	}
 }
+
+func TestPrintMeshDeadline(t *testing.T) {
+	now := time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)
+	agent := func(name string, left time.Duration) instance.ProxyState {
+		return instance.ProxyState{Pod: remote.Pod{Name: name}, State: health.State{State: health.Degraded, MeshCertificates: &health.MeshCertificates{NotAfter: now.Add(left)}}}
+	}
+	for want, list := range map[string][]instance.ProxyState{
+		"start to fail at 2026-01-02T01:00:00Z (in 1h0m0s), when a certificate of b expires": {agent("a", 2*time.Hour), agent("b", time.Hour)},
+		"start to fail at 2026-01-02T01:00:00Z or earlier":                                   {agent("a", time.Hour), {Err: errors.New("timeout")}},
+		"failing since 2026-01-01T23:00:00Z":                                                 {agent("a", -time.Hour)},
+	} {
+		var b bytes.Buffer
+		printMeshDeadline(&b, list, now)
+		if !bytes.Contains(b.Bytes(), []byte(want)) {
+			t.Errorf("got %q, want %q", b.String(), want)
+		}
+	}
+}

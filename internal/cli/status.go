@@ -14,6 +14,7 @@ import (
 	"aether.io/aether/internal/cli/load"
 	"aether.io/aether/internal/cli/printer"
 	"aether.io/aether/internal/cli/remote"
+	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/plural"
 )
 
@@ -134,10 +135,34 @@ func printProxyStates(w io.Writer, list []instance.ProxyState, now time.Time) er
 	if err := t.Flush(); err != nil {
 		return err
 	}
+	printMeshDeadline(w, list, now)
 	for _, p := range list {
 		if p.Err != nil {
 			fmt.Fprintf(w, "\n%s: %v\n", p.Pod.Name, p.Err)
 		}
 	}
 	return nil
+}
+
+// printMeshDeadline prints when the first mesh certificate expires, if a proxy without a controller reports one.
+func printMeshDeadline(w io.Writer, list []instance.ProxyState, now time.Time) {
+	var deadline time.Time
+	var pod, bound string
+	for _, p := range list {
+		switch c := p.State.MeshCertificates; {
+		case p.State.State == health.Ready:
+		case c == nil:
+			bound = " or earlier"
+		case !c.NotAfter.IsZero() && (deadline.IsZero() || c.NotAfter.Before(deadline)):
+			deadline, pod = c.NotAfter, p.Pod.Name
+		}
+	}
+	when := deadline.UTC().Format(time.RFC3339) + bound
+	switch left := deadline.Sub(now); {
+	case deadline.IsZero():
+	case left <= 0:
+		fmt.Fprintf(w, "\nNew mesh connections have been failing since %s, when a certificate of %s expired.\n", when, pod)
+	default:
+		fmt.Fprintf(w, "\nWithout a controller, new mesh connections start to fail at %s (in %s), when a certificate of %s expires.\n", when, left.Round(time.Second), pod)
+	}
 }

@@ -43,6 +43,7 @@ const (
 	cniPlugin          = "cni-plugin"
 	spire              = "spire"
 	agents             = "agents"
+	upgradeCapacity    = "upgrade-capacity"
 	networkPolicies    = "network-policies"
 	proxies            = "proxies"
 
@@ -89,6 +90,7 @@ func installedChecks() []definition {
 		{cniPlugin, installed(withMesh(checkPlugin))},
 		{spire, installed(withMesh(checkSPIRE))},
 		{agents, installed(withMesh(checkAgents))},
+		{upgradeCapacity, installed(withMesh(checkCapacity))},
 		{networkPolicies, installed(withMesh(checkNetworkPolicies))},
 		{proxies, installed(checkProxies)},
 	}...)

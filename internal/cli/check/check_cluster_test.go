@@ -317,6 +317,25 @@ func trustFaults() map[string]func(rig) {
 			r.replace("secret/coxswain-discovery-ca", "/data/tls.key", encoded(keypair.Authority(r, "other", nil).KeyPEM(r)))
 			r.expect(outcome{caSecret: "failed … Secret aether-system/coxswain-discovery-ca: CA key does not match … restore it from a backup", expiry: "skipped DependencyFailed", proxies: "ok"})
 		},
+		"the command for a damaged CA": func(r rig) {
+			good := r.kubectl("", "get", "-n", namespace, "secret/coxswain-discovery-ca", "-o", "jsonpath={.data}")
+			r.kubectl("", "patch", "-n", namespace, "secret/coxswain-discovery-ca", "-p", `{"data":{"tls.key":`+encoded([]byte("damaged"))+`}}`)
+			checks := r.expect(outcome{caSecret: "failed … CA does not parse"}).Checks
+			_, command, _ := strings.Cut(checks[slices.IndexFunc(checks, func(c Check) bool { return c.Name == caSecret })].Fix, "run: kubectl ")
+			wait.Contains(r, "run: kubectl "+command, func() string {
+				return r.kubectl("", "get", "events", "-n", namespace, "--field-selector=reason=CAUnusable")
+			})
+			r.kubectl("", strings.Fields(command)...)
+			r.expect(outcome{caSecret: "ok"})
+			if r.kubectl("", "get", "-n", namespace, "secret/coxswain-discovery-ca", "-o", "jsonpath={.data}") != good {
+				r.Error("the controllers did not store the CA in use")
+			}
+		},
+		"CA that is not valid yet": func(r rig) {
+			early := keypair.New(r, &x509.Certificate{IsCA: true, BasicConstraintsValid: true, NotBefore: time.Now().AddDate(1, 0, 0), NotAfter: time.Now().AddDate(2, 0, 0)}, nil)
+			r.replace("secret/coxswain-discovery-ca", "/data", fmt.Sprintf(`{"tls.crt":%s,"tls.key":%s}`, encoded(early.CertPEM()), encoded(early.KeyPEM(r))))
+			r.expect(outcome{caSecret: "failed … CA is not valid yet … correct the clock … delete secret coxswain-discovery-ca && kubectl … delete pods"})
+		},
 		"foreign trust bundle": func(r rig) {
 			r.create(fmt.Sprintf(`
 {apiVersion: v1, kind: ConfigMap, metadata: {name: coxswain-discovery-trust, namespace: shop}, data: {ca.crt: %q}}
@@ -389,6 +408,17 @@ func meshFaults() map[string]func(rig) {
 			r.expect(outcome{agents: "failed … DaemonSet aether-system/aether-agent cannot create pods … enforce=privileged"})
 			desired("1")
 			r.kubectl("", "delete", "events", "-n", namespace, "--field-selector=reason=FailedCreate")
+		},
+		"full node": func(r rig) {
+			r.kubectl(`{apiVersion: v1, kind: Node, metadata: {name: node-1}, status: {allocatable: {cpu: 200m, memory: 64Gi, pods: "110"}}}`, "create", "-f", "-")
+			r.Cleanup(func() { r.kubectl("", "delete", "node", "node-1") })
+			r.expect(outcome{upgradeCapacity: "warning … Node node-1: has no room for a second agent pod, which needs 150m CPU, so an upgrade would preempt pods"}, as("reader"))
+		},
+		"role without nodes": func(r rig) {
+			r.replace("clusterrole/aether-check", "/rules/1/resources", `["namespaces"]`)
+			if !r.expect(outcome{upgradeCapacity: "skipped CannotRun you need permission to list nodes"}, as("reader")).Passed {
+				r.Error("the report has not passed")
+			}
 		},
 		"plugin not installed": func(r rig) {
 			r.stub(r.pod("aether-agent", "agent-2", onSecondNode(r)), health.State{State: health.NotReady, Reason: "PluginNotInstalled", Checks: []fleet.Check{
@@ -468,6 +498,12 @@ func testControllerDown(r rig) {
 	r.run("image", func(r rig) {
 		r.setState(r.pod(controllerDeployment, "controller-1", nil), "", waiting("ErrImagePull"))
 		r.expect(skipped(controllerPods, outcome{controllerPods: "failed … cannot pull image aether.invalid/aether-controller … images.*", caSecret: "ok", trustBundle: "ok"}))
+	})
+	r.run("mesh deadline", func(r rig) {
+		cutOff := health.Facts{Configured: true, Envoy: true, MeshCertificates: &health.MeshCertificates{NotAfter: time.Now().Add(time.Hour)}}
+		r.stub(r.pod("aether-agent", "agent-2", nil), health.State{}.Next(cutOff, time.Now()))
+		deadline := "warning … new mesh connections start to fail at " + timestamp(cutOff.MeshCertificates.NotAfter) + " (in … Pod aether-system/agent-2"
+		r.expect(skipped(controllerPods, outcome{controllerPods: "failed", expiry: deadline}))
 	})
 	r.run("external CA", func(r rig) {
 		external := []string{"--discovery-ca-mode=external", "--discovery-ca-secret=absent"}

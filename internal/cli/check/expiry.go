@@ -2,9 +2,12 @@ package check
 
 import (
 	"crypto/x509"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/plural"
@@ -49,6 +52,7 @@ func checkExpiry(f *facts, v *verdict) {
 			found.gatewaySecret = name
 		}
 	}
+	checkMeshDeadline(f, v)
 	svids := checkSVIDs(f, v)
 	v.ok("%s and %s are not close to expiry", plural.Count(checked, "certificate"), plural.Count(svids, "SVID"))
 }
@@ -73,6 +77,50 @@ func checkSVIDs(f *facts, v *verdict) (checked int) {
 		}
 	}
 	return checked
+}
+
+// checkMeshDeadline reports when the first mesh certificate expires among the pods that cannot renew theirs. No
+// earlier failure hides it, because that failure says nothing about the time that is left.
+func checkMeshDeadline(f *facts, v *verdict) {
+	if !f.mesh || f.spireTrustDomain != "" {
+		return
+	}
+	var first *pod
+	var deadline time.Time
+	var unknown []string
+	for _, p := range f.clientsOf(sharedProxyRole, dedicatedProxyRole, agentRole) {
+		h := p.health.value
+		switch {
+		case !p.cutOff():
+		case h == nil || h.MeshCertificates == nil:
+			unknown = append(unknown, p.String())
+		case h.MeshCertificates.NotAfter.IsZero():
+		case first == nil || h.MeshCertificates.NotAfter.Before(deadline):
+			first, deadline = p, h.MeshCertificates.NotAfter
+		}
+	}
+	f.clientsKnown(v)
+	when := timestamp(deadline)
+	if len(unknown) > 0 {
+		v.known(fmt.Errorf("the expiry of the mesh certificates of %s is unknown", some(unknown)))
+		when += " or earlier"
+	}
+	const fix = "restore the connection to a controller: start with the first failed check"
+	switch left := deadline.Sub(f.now); {
+	case first == nil:
+	case left <= 0:
+		v.fail("new mesh connections have been failing since %s: a certificate of %s has expired, and no controller renews it", when, first).fix(fix)
+	default:
+		v.warn("new mesh connections start to fail at %s (in %s): a certificate of %s then expires, and no controller renews it", when, left.Round(time.Second), first).fix(fix)
+	}
+}
+
+// cutOff reports whether a started client pod has no stream to a controller, or may have none.
+func (p *pod) cutOff() bool {
+	if p.health.value != nil {
+		return p.failed(health.CheckStream) != ""
+	}
+	return !p.connected() && p.Status.Phase == corev1.PodRunning
 }
 
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

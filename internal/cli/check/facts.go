@@ -16,6 +16,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"aether.io/aether/internal/controller/rotation"
+	"aether.io/aether/internal/discovery/health"
 	"aether.io/aether/internal/model/fleet"
 	"aether.io/aether/internal/model/slice"
 	"aether.io/aether/internal/process/inspect"
@@ -66,6 +67,7 @@ type facts struct {
 	networkPolicies fact[[]networkingv1.NetworkPolicy] // listed only in managed namespaces
 
 	nodes     fact[[]corev1.Node]
+	loads     fact[map[string]nodeLoad] // by node; gathered only if the agents' DaemonSet surges
 	network   network
 	leftovers fact[[]leftover]
 }
@@ -129,6 +131,8 @@ type readiness struct {
 	State  string        `json:"state"`
 	Reason string        `json:"reason"`
 	Checks []fleet.Check `json:"checks"`
+
+	MeshCertificates *health.MeshCertificates `json:"meshCertificates"`
 }
 
 // controllerView holds the inspection pages of one controller replica.

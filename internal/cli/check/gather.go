@@ -48,7 +48,7 @@ func (g *gatherer) gatherInstalled(ctx context.Context) error {
 		return nil
 	}
 	concurrently(ctx, g.gatherCRDs, g.gatherNamespaces, g.gatherClasses, g.gatherWorkloads, g.gatherServices, g.gatherCA)
-	concurrently(ctx, g.queryPods, g.queryRegistrars, g.reviewRelease, g.gatherBundles, g.gatherEvents, g.gatherWebhook, g.gatherCertificates, g.gatherManagedPods)
+	concurrently(ctx, g.queryPods, g.queryRegistrars, g.reviewRelease, g.gatherBundles, g.gatherEvents, g.gatherWebhook, g.gatherCertificates, g.gatherManagedPods, g.gatherLoads)
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"aether.io/aether/internal/cli/remote"
@@ -219,4 +220,21 @@ func (g *gatherer) gatherManagedPods(ctx context.Context) {
 	g.networkPolicies = concat(each(managed, func(n corev1.Namespace) fact[[]networkingv1.NetworkPolicy] {
 		return factOf(list[networkingv1.NetworkPolicy](ctx, g, networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), n.Name, remote.Selector{}))
 	})...)
+}
+
+// gatherLoads sums the requests of all pods by node, if an upgrade starts a second agent pod.
+func (g *gatherer) gatherLoads(ctx context.Context) {
+	if !slices.ContainsFunc(g.agentSets.value, surges) {
+		return
+	}
+	g.gatherNodes(ctx)
+	if g.nodes.err != nil {
+		return
+	}
+	loads := map[string]nodeLoad{}
+	err := g.cluster.VisitPods(ctx, metav1.NamespaceAll, func(p *corev1.Pod) { addLoad(loads, p) })
+	if apierrors.IsForbidden(err) { // its advice to select a namespace does not apply
+		err = &remote.PermissionError{Verb: "list", Resource: "pods"}
+	}
+	g.loads = factOf(loads, orTimeout(ctx, err))
 }
