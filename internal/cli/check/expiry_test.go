@@ -33,7 +33,8 @@ func TestMeshDeadline(t *testing.T) {
 	}{
 		"an agent": {withMesh, []*pod{agent}, "warning … start to fail at 2026-01-02T13:00:00Z (in 13h0m0s) … Pod aether-system/agent"},
 		"a Gateway is first": {
-			withMesh, []*pod{agent, client("gateway", sharedProxyRole, answer(health.Failed, in(time.Hour)))},
+			withMesh,
+			[]*pod{agent, client("gateway", sharedProxyRole, answer(health.Failed, in(time.Hour)))},
 			"warning … at 2026-01-02T01:00:00Z (in 1h0m0s) … Pod aether-system/gateway",
 		},
 		"expired":                      {withMesh, []*pod{client("agent", agentRole, answer(health.Failed, in(-time.Hour)))}, "failed … since 2026-01-01T23:00:00Z"},
