@@ -1,5 +1,7 @@
 package resource
 
+import "time"
+
 // OwnTypePrefix is the type URL prefix of Aether-specific resources, such as the trust bundle. They
 // are sent, versioned and persisted like other resources, but are never passed to Envoy.
 const OwnTypePrefix = "type.googleapis.com/coxswain."
@@ -45,9 +47,12 @@ type Observed struct {
 	EnvoyConnected bool
 	EnvoyVersion   string // version reported by Envoy; empty until it first connects
 	// Configured is true once the currently connected Envoy has applied a full snapshot, either from
-	// the controller or from the last known good state.
+	// the controller, from the last known good state, or from an earlier process.
 	Configured bool
-	Mesh       MeshTrust
+	// Inherited means that Envoy keeps a snapshot from an earlier process, which the last known good state lacks.
+	// The other fields then describe that state, and not the snapshot.
+	Inherited bool
+	Mesh      MeshTrust
 }
 
 // MeshTrust describes the mesh certificates that Envoy has accepted. Its lists are sorted, read-only, and
@@ -55,4 +60,6 @@ type Observed struct {
 type MeshTrust struct {
 	Roots   []string // fingerprints of the roots that verify peers
 	Issuers []string // authority key IDs of the SVIDs
+	// NotAfter is when the first of the SVIDs expires, or zero.
+	NotAfter time.Time
 }

@@ -107,12 +107,14 @@ func (s *Server) restore(ctx context.Context, tracker *delta.Tracker) (*lastgood
 		return store, nil
 	}
 	tracker.Restore(im)
+	tracker.Truncated = lost > 0
 	s.mu.Lock()
 	s.image = im
 	s.observed.Version, s.observed.Refused = im.Version, tracker.Rejected()
 	s.mesh.update(im, slices.Collect(maps.Keys(im.Resources)))
 	s.observed.Mesh = s.mesh.trust()
 	s.mu.Unlock()
+	s.met.setExpiry(s.Observed().Mesh.NotAfter)
 	s.log.LogAttrs(ctx, slog.LevelInfo, "restored the last known good configuration",
 		slog.String(logkey.Version, im.Version), slog.Int(logkey.Count, len(im.Resources)))
 	return store, nil

@@ -26,6 +26,9 @@ type Tracker struct {
 	shortfall  int64 // the part of CopyBudget that is not free in Envoy's heap
 	copies     int64 // see paceListeners
 
+	// Truncated means that the restored state lacks its last updates.
+	Truncated bool
+
 	epoch string // version prefix, unique to this process
 	nonce uint64 // nonce of the latest response
 
