@@ -41,6 +41,9 @@ var messageReaders = []struct {
 	{"A condition in a cluster has only text. A test compares the result with the typed fields.", []string{
 		"diagnose/analyze:storedFinding",
 	}},
+	{"The message of this condition is a list of addresses. A pod condition has no other field for data.", []string{
+		"model/mesh:SandboxIPsOf",
+	}},
 	{"It masks secrets in the output of any release, after the name of a snippet's field.", []string{
 		"cli/bundle:snippetWords",
 	}},

@@ -330,6 +330,9 @@ type ReportWorkloadRequest struct {
 	// The caller asks whether its own pod may continue to drain. The other fields are empty, so a controller
 	// that does not know this field returns INVALID_ARGUMENT.
 	AgentDraining bool `protobuf:"varint,6,opt,name=agent_draining,json=agentDraining,proto3" json:"agent_draining,omitempty"`
+	// The addresses of a new sandbox that the pod's status does not list yet, at most one of each IP family.
+	// They replace those of the previous request, and count only if meshed is true.
+	SandboxIps    []string `protobuf:"bytes,7,rep,name=sandbox_ips,json=sandboxIps,proto3" json:"sandbox_ips,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -404,6 +407,13 @@ func (x *ReportWorkloadRequest) GetAgentDraining() bool {
 		return x.AgentDraining
 	}
 	return false
+}
+
+func (x *ReportWorkloadRequest) GetSandboxIps() []string {
+	if x != nil {
+		return x.SandboxIps
+	}
+	return nil
 }
 
 type ReportWorkloadResponse struct {
@@ -3047,14 +3057,16 @@ const file_api_discovery_v1_discovery_proto_rawDesc = "" +
 	"\x03pod\x18\x01 \x01(\v2\x1d.coxswain.discovery.v1.PodRefR\x03pod\x12\x17\n" +
 	"\acsr_der\x18\x02 \x01(\fR\x06csrDer\"=\n" +
 	"\x15IssueWorkloadResponse\x12$\n" +
-	"\x0esvid_chain_der\x18\x01 \x03(\fR\fsvidChainDer\"\xe6\x01\n" +
+	"\x0esvid_chain_der\x18\x01 \x03(\fR\fsvidChainDer\"\x87\x02\n" +
 	"\x15ReportWorkloadRequest\x12/\n" +
 	"\x03pod\x18\x01 \x01(\v2\x1d.coxswain.discovery.v1.PodRefR\x03pod\x12\x16\n" +
 	"\x06meshed\x18\x02 \x01(\bR\x06meshed\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12+\n" +
 	"\x11agent_terminating\x18\x05 \x01(\bR\x10agentTerminating\x12%\n" +
-	"\x0eagent_draining\x18\x06 \x01(\bR\ragentDraining\"\\\n" +
+	"\x0eagent_draining\x18\x06 \x01(\bR\ragentDraining\x12\x1f\n" +
+	"\vsandbox_ips\x18\a \x03(\tR\n" +
+	"sandboxIps\"\\\n" +
 	"\x16ReportWorkloadResponse\x12!\n" +
 	"\fno_successor\x18\x01 \x01(\tR\vnoSuccessor\x12\x1f\n" +
 	"\vdrain_ended\x18\x02 \x01(\bR\n" +

@@ -1365,10 +1365,12 @@ func (x *Grant) GetPort() uint32 {
 
 // Enrollment is the content of a pod's Meshed condition.
 type Enrollment struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Meshed        bool                   `protobuf:"varint,1,opt,name=meshed,proto3" json:"meshed,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Meshed  bool                   `protobuf:"varint,1,opt,name=meshed,proto3" json:"meshed,omitempty"`
+	Reason  string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Message string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// The addresses in the pod's SandboxIPs condition.
+	SandboxIps    []string `protobuf:"bytes,4,rep,name=sandbox_ips,json=sandboxIps,proto3" json:"sandbox_ips,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1422,6 +1424,13 @@ func (x *Enrollment) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *Enrollment) GetSandboxIps() []string {
+	if x != nil {
+		return x.SandboxIps
+	}
+	return nil
 }
 
 // Service is a Service that has a cluster IP or endpoints. Scope: Registry. Resource name:
@@ -2078,12 +2087,14 @@ const file_api_mesh_v1_mesh_proto_rawDesc = "" +
 	"\x06grants\x18\x01 \x03(\v2\x17.coxswain.mesh.v1.GrantR\x06grants\"9\n" +
 	"\x05Grant\x12\x1c\n" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
-	"\x04port\x18\x02 \x01(\rR\x04port\"V\n" +
+	"\x04port\x18\x02 \x01(\rR\x04port\"w\n" +
 	"\n" +
 	"Enrollment\x12\x16\n" +
 	"\x06meshed\x18\x01 \x01(\bR\x06meshed\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xed\x03\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1f\n" +
+	"\vsandbox_ips\x18\x04 \x03(\tR\n" +
+	"sandboxIps\"\xed\x03\n" +
 	"\aService\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +

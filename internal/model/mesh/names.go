@@ -32,6 +32,13 @@ const (
 // Condition is the type of the pod condition that reports whether the pod is enrolled.
 const Condition = "aether.io/Meshed"
 
+// SandboxIPsCondition is the type of the pod condition that holds the [SandboxIPs] of an enrolled pod until
+// its status lists them. Its message is data: the addresses, separated by commas.
+const SandboxIPsCondition = "aether.io/SandboxIPs"
+
+// ReasonAwaitingPodIP is the reason of SandboxIPsCondition.
+const ReasonAwaitingPodIP = "AwaitingPodIP"
+
 // MaxConditionMessage is the length in bytes at which the controller truncates the message of Condition.
 const MaxConditionMessage = 1024
 

@@ -40,6 +40,7 @@ func Trim(pod *corev1.Pod) {
 			out.Status.Conditions = append(out.Status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})
 		}
 	}
+	out.Status.Conditions = append(out.Status.Conditions, TrimmedSandboxIPs(pod)...)
 	*pod = out
 }
 
