@@ -60,12 +60,19 @@ func (a *API) write(ctx context.Context, pod *corev1.Pod, want Condition, ifUnch
 	case err != nil:
 		return false, fmt.Errorf("get pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
-	change := conditionPatch(mesh.ConditionOf(stored), want, time.Now())
-	if change == nil || ifUnchanged && conditionOf(stored) != conditionOf(pod) {
+	now := time.Now()
+	var changes []map[string]string
+	if change := conditionPatch(mesh.ConditionOf(stored), want, now); change != nil {
+		changes, changed = append(changes, change), true
+	}
+	if mesh.SandboxIPsOf(stored) != want.SandboxIPs {
+		changes = append(changes, sandboxIPsPatch(want.SandboxIPs, now))
+	}
+	if len(changes) == 0 || ifUnchanged && conditionOf(stored) != conditionOf(pod) {
 		return false, nil
 	}
 	var patch statusPatch
-	patch.Metadata.UID, patch.Status.Conditions = pod.UID, []map[string]string{change}
+	patch.Metadata.UID, patch.Status.Conditions = pod.UID, changes
 	if ifUnchanged {
 		patch.Metadata.ResourceVersion = stored.ResourceVersion
 	}
@@ -82,7 +89,7 @@ func (a *API) write(ctx context.Context, pod *corev1.Pod, want Condition, ifUnch
 	case err != nil:
 		return false, fmt.Errorf("patch the status of pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
-	return true, nil
+	return changed, nil
 }
 
 // statusPatch is a strategic merge patch. Conditions merge by type, so those of other writers stay. The
@@ -114,6 +121,17 @@ func conditionPatch(stored *corev1.PodCondition, want Condition, now time.Time) 
 		patch["lastTransitionTime"] = now.UTC().Format(time.RFC3339)
 	}
 	return patch
+}
+
+// sandboxIPsPatch returns the list element that stores the addresses, or removes their condition if there are none.
+func sandboxIPsPatch(ips mesh.SandboxIPs, now time.Time) map[string]string {
+	if ips == (mesh.SandboxIPs{}) {
+		return map[string]string{"type": mesh.SandboxIPsCondition, "$patch": "delete"}
+	}
+	c := ips.Condition()
+	return map[string]string{
+		"type": string(c.Type), "status": string(c.Status), "reason": c.Reason, "message": c.Message, "lastTransitionTime": now.UTC().Format(time.RFC3339),
+	}
 }
 
 // isUIDMismatch reports whether a patch failed because the pod was replaced after it was read.

@@ -66,6 +66,18 @@ func TestConcurrentChanges(t *testing.T) {
 			t.Errorf("the new pod has conditions %v, error %v", now.Status.Conditions, err)
 		}
 	})
+	t.Run("SandboxIPs are stored, replaced and removed", func(t *testing.T) {
+		pod, api := must.Get(create("worker"))(t), must.Get(enrollment.NewAPI(server.Config))(t)
+		for i, ips := range [][]string{{"10.0.0.1", "fd00::1"}, {"10.0.0.2"}, nil} {
+			want := enrolled
+			want.SandboxIPs = must.Get(mesh.ParseSandboxIPs(ips))(t)
+			changed := must.Get(api.Set(t.Context(), pod, want))(t)
+			now := must.Get(pods.Get(t.Context(), pod.Name, metav1.GetOptions{}))(t)
+			if changed != (i == 0) || !mesh.IsEnrolled(now) || mesh.SandboxIPsOf(now) != want.SandboxIPs || len(now.Status.Conditions) != 1+min(len(ips), 1) {
+				t.Errorf("storing %v: changed=%t, conditions %v", ips, changed, now.Status.Conditions)
+			}
+		}
+	})
 	t.Run("Replace yields to an agent", func(t *testing.T) {
 		pod, direct := must.Get(create("web"))(t), must.Get(enrollment.NewAPI(server.Config))(t)
 		api := racing(t, func() error {

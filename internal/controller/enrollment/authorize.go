@@ -19,7 +19,7 @@ import (
 	"aether.io/aether/internal/routing/workload"
 )
 
-// The rate limit of one caller. A pod needs two requests to start, so the burst covers a node with 500
+// The rate limit of one caller. A new pod needs three requests, so the burst covers a node with 333
 // pods.
 const (
 	requestRate  = 100 // per second

@@ -53,7 +53,7 @@ type Authority interface {
 // Conditions stores the Meshed condition of pods. [API] implements it.
 type Conditions interface {
 	// Set stores a pod's condition, or removes it if want has no reason, and reports whether that
-	// changed the pod. It returns ErrGone if no pod has that name and UID.
+	// changed more than its SandboxIPs. It returns ErrGone if no pod has that name and UID.
 	Set(ctx context.Context, pod *corev1.Pod, want Condition) (changed bool, err error)
 	// Replace is like Set, but changes nothing if the stored condition differs from that of pod.
 	Replace(ctx context.Context, pod *corev1.Pod, want Condition) (changed bool, err error)

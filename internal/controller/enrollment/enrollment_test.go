@@ -297,3 +297,27 @@ func TestOnlyThePodsAgentCanWarnWithAKnownReason(t *testing.T) {
 		t.Errorf("results %v, Events %q", got, r.events)
 	}
 }
+
+func TestSandboxIPsAreValidated(t *testing.T) {
+	for name, c := range map[string]struct {
+		node, ips, stored string
+		meshed            bool
+		want              codes.Code
+	}{
+		"both families":        {"node-1", "fd00::1 10.0.0.1", "10.0.0.1 fd00::1", true, codes.OK},
+		"not meshed":           {"node-1", "10.0.0.1", "", false, codes.OK},
+		"two of one family":    {"node-1", "10.0.0.1 10.0.0.2", "", true, codes.InvalidArgument},
+		"link-local":           {"node-1", "fe80::1", "", true, codes.InvalidArgument},
+		"not an address":       {"node-1", "cart", "", true, codes.InvalidArgument},
+		"another node's agent": {"node-2", "10.0.0.1", "", true, codes.PermissionDenied},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.caller.Node = c.node
+			_, err := r.Report(t.Context(), r.caller, &discoveryv1.ReportWorkloadRequest{Pod: r.ref, Meshed: c.meshed, Reason: "Any", SandboxIps: strings.Fields(c.ips)})
+			if stored := strings.Join(r.stored.SandboxIPs.Strings(), " "); status.Code(err) != c.want || stored != c.stored {
+				t.Errorf("stored %q and returned %v, want %q and %s", stored, err, c.stored, c.want)
+			}
+		})
+	}
+}

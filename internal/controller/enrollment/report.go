@@ -26,6 +26,7 @@ var validReason = regexp.MustCompile(`^[A-Z][A-Za-z0-9]{0,63}$`)
 type Condition struct {
 	Meshed          bool // peers use mutual TLS
 	Reason, Message string
+	SandboxIPs      mesh.SandboxIPs // stored in a second condition, by the same write
 }
 
 func conditionOf(pod *corev1.Pod) Condition {
@@ -33,7 +34,7 @@ func conditionOf(pod *corev1.Pod) Condition {
 	if c == nil {
 		return Condition{}
 	}
-	return Condition{Meshed: mesh.IsEnrolled(pod), Reason: c.Reason, Message: c.Message}
+	return Condition{Meshed: mesh.IsEnrolled(pod), Reason: c.Reason, Message: c.Message, SandboxIPs: mesh.SandboxIPsOf(pod)}
 }
 
 // Report handles the ReportWorkload RPC.
@@ -73,7 +74,12 @@ func (s *Service) admit(pod *corev1.Pod, req *discoveryv1.ReportWorkloadRequest)
 	case !validReason.MatchString(want.Reason):
 		return want, status.Error(codes.InvalidArgument, "reason must be a CamelCase word of 1 to 64 letters and digits")
 	case want.Meshed:
-		_, err := s.identityOf(pod)
+		ips, err := mesh.ParseSandboxIPs(req.GetSandboxIps())
+		if err != nil {
+			return want, status.Errorf(codes.InvalidArgument, "sandbox_ips: %v", err)
+		}
+		want.SandboxIPs = ips
+		_, err = s.identityOf(pod)
 		return want, err
 	case mesh.ConditionOf(pod) == nil:
 		return want, s.checkBelongs(pod)

@@ -124,13 +124,13 @@ func (r *Removal) deleteDaemonSet(ctx context.Context, name string) error {
 	return nil
 }
 
-// clearConditions removes the Meshed condition from every pod that still has it.
+// clearConditions removes the mesh's conditions from every pod that still has the Meshed condition.
 func (r *Removal) clearConditions(ctx context.Context) error {
 	pods, err := r.workloads(ctx, r.c.Namespaces)
 	if err != nil {
 		return err
 	}
-	patch := fmt.Appendf(nil, `{"status":{"conditions":[{"type":%q,"$patch":"delete"}]}}`, mesh.Condition)
+	patch := fmt.Appendf(nil, `{"status":{"conditions":[{"type":%q,"$patch":"delete"},{"type":%q,"$patch":"delete"}]}}`, mesh.Condition, mesh.SandboxIPsCondition)
 	var failed []string
 	var first error
 	for _, w := range pods {

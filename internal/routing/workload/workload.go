@@ -189,6 +189,7 @@ func (r *Records) workloadOf(pod *corev1.Pod, namespace namespaceState) *meshv1.
 	if c := mesh.ConditionOf(pod); c != nil {
 		w.Enrollment = &meshv1.Enrollment{
 			Meshed: c.Status == corev1.ConditionTrue || mesh.IsUnconfirmed(pod), Reason: strings.ToValidUTF8(c.Reason, ""), Message: strings.ToValidUTF8(c.Message, ""),
+			SandboxIps: mesh.SandboxIPsOf(pod).Strings(),
 		}
 	}
 	return w
