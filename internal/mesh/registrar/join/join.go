@@ -82,7 +82,7 @@ func (j *Join) Apply(changes []object.Change) resource.Delta {
 }
 
 func (j *Join) publishPeer(c *incremental.Node, ip netip.Addr) none {
-	if pod := j.pods.Owner(c, ip); pod.Identity != "" && backend.GuardKubernetes.Check(ip) == nil { // a pod's status can claim any address
+	if pod := j.pods.ExpectedOwner(c, ip); pod.Identity != "" && backend.GuardKubernetes.Check(ip) == nil { // a pod's status can claim any address
 		j.publish(c, ip.String(), &meshv1.Peer{
 			Ip: ip.String(), Uid: string(pod.UID), Namespace: pod.Namespace, Name: pod.Name.Name,
 			Identity: pod.Identity, Node: pod.Node, Cluster: j.config.ClusterName,

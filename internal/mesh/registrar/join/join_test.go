@@ -390,3 +390,47 @@ func BenchmarkPodEvent(b *testing.B) {
 		})
 	}
 }
+
+func TestSandboxIPsListAPodBeforeItsStatusDoes(t *testing.T) {
+	const ip = "10.0.0.1"
+	type pods = []object.Change
+	reports := func(ips string) func(*corev1.Pod) {
+		return func(p *corev1.Pod) {
+			p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: mesh.SandboxIPsCondition, Message: ips})
+		}
+	}
+	elsewhere := func(p *corev1.Pod) { p.Spec.NodeName = "n2" }
+	annotated := func(p *corev1.Pod) { p.Annotations = map[string]string{mesh.SandboxIPsCondition: ip} }
+	starting := pod("new", "", enrolled, newer, reports(ip))
+	toNew, toOld := []string{"peer 10.0.0.1 new"}, []string{"peer 10.0.0.1 old"}
+	for name, tt := range map[string]struct {
+		objects pods
+		want    []string
+	}{
+		"a new pod":                           {pods{starting}, toNew},
+		"both families":                       {pods{pod("new", "", enrolled, reports(ip+",fd00::1"))}, []string{"peer 10.0.0.1 new", "peer fd00::1 new"}},
+		"the status has caught up":            {pods{pod("new", ip, enrolled, reports(ip))}, toNew},
+		"the status has an earlier sandbox":   {pods{pod("new", "10.0.0.2", enrolled, reports(ip))}, []string{"peer 10.0.0.1 new", "peer 10.0.0.2 new"}},
+		"not enrolled":                        {pods{pod("new", "", reports(ip))}, nil},
+		"finished":                            {pods{pod("new", "", enrolled, finished, reports(ip))}, nil},
+		"an annotation":                       {pods{pod("new", "", enrolled, annotated)}, nil},
+		"two of one family":                   {pods{pod("new", "", enrolled, reports(ip+",10.0.0.2"))}, nil},
+		"loopback":                            {pods{pod("new", "", enrolled, reports("127.0.0.1"))}, nil},
+		"not an address":                      {pods{pod("new", "", enrolled, reports("x"))}, nil},
+		"reused on the same node":             {pods{starting, pod("old", ip, enrolled, ready, terminating)}, toNew},
+		"a ready pod of the same node has it": {pods{pod("new", "", enrolled, ready, newer, reports(ip)), pod("old", ip, enrolled, ready)}, toOld},
+		"a pod of another node has it":        {pods{starting, pod("old", ip, enrolled, elsewhere)}, toOld},
+		"that pod is terminating":             {pods{starting, pod("old", ip, enrolled, elsewhere, terminating)}, toOld},
+		"that pod is outside the mesh":        {pods{starting, pod("old", ip, elsewhere)}, nil},
+		"that pod is on the host network":     {pods{starting, pod("old", ip, elsewhere, hostNetwork)}, nil},
+		"that pod has finished":               {pods{starting, pod("old", ip, enrolled, elsewhere, finished)}, toNew},
+		"two nodes report it":                 {pods{starting, pod("old", "", enrolled, elsewhere, reports(ip))}, nil},
+		"endpoints do not use it":             {pods{starting, service("web"), sliceOf("web-1", "web", at(ip, ""))}, []string{"peer 10.0.0.1 new", "endpoint 10.0.0.1 plaintext"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if diff := cmp.Diff(tt.want, describe(t, newJoin().Apply(tt.objects))); diff != "" {
+				t.Errorf("records (-want +got):\n%s", diff)
+			}
+		})
+	}
+}

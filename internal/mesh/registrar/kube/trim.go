@@ -28,7 +28,7 @@ func trim(o any) {
 		*o = corev1.Node{ObjectMeta: trimMeta(&o.ObjectMeta), Status: corev1.NodeStatus{Addresses: o.Status.Addresses}}
 		o.Labels = map[string]string{corev1.LabelTopologyZone: zone}
 	case *corev1.Pod:
-		status := corev1.PodStatus{Phase: o.Status.Phase, PodIPs: o.Status.PodIPs}
+		status := corev1.PodStatus{Phase: o.Status.Phase, PodIPs: o.Status.PodIPs, Conditions: mesh.TrimmedSandboxIPs(o)}
 		for _, c := range o.Status.Conditions {
 			if c.Type == mesh.Condition || c.Type == corev1.PodReady {
 				status.Conditions = append(status.Conditions, corev1.PodCondition{Type: c.Type, Status: c.Status})

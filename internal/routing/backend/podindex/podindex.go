@@ -35,6 +35,7 @@ type state struct {
 	HostNetwork bool
 	Ready       bool
 	Created     int64 // Unix seconds
+	Reported    bool  // the claim is only in the pod's [mesh.SandboxIPs], and not in its status
 }
 
 // Index indexes the Pods of a store by address.
@@ -75,14 +76,18 @@ func (x *Index) computeState(c *incremental.Node, n key.Name) state {
 			s.IPs = append(s.IPs, ip)
 		}
 	}
-	if s.HostNetwork { // the addresses are the node's
-		return s
-	}
-	if mesh.IsEnrolled(o) {
+	if mesh.IsEnrolled(o) && !s.HostNetwork {
 		s.Identity = mesh.Identity(x.trustDomain, o)
 	}
 	for _, ip := range s.IPs {
 		x.claims.Put(c, ip, n, s)
+	}
+	reported := s
+	reported.Reported, reported.Ready = true, false // any readiness is that of an earlier sandbox
+	for _, ip := range mesh.SandboxIPsOf(o).List() {
+		if s.Identity != "" && !slices.Contains(s.IPs, ip) {
+			x.claims.Put(c, ip, n, reported)
+		}
 	}
 	return s
 }
@@ -91,7 +96,23 @@ func (x *Index) computeState(c *incremental.Node, n key.Name) state {
 // was already given to another pod. The owner is then the pod that is not terminating, else the ready
 // one, else the newer one.
 func (x *Index) Owner(c *incremental.Node, ip netip.Addr) Pod {
-	claims := x.claims.All(c, ip)
+	claims := slices.Collect(maps.Values(x.claims.All(c, ip)))
+	return strongest(slices.DeleteFunc(claims, func(s state) bool { return s.Reported }))
+}
+
+// ExpectedOwner is like [Index.Owner], but also considers the new sandboxes that agents have reported. It
+// ignores them if pods of several nodes claim the address, so that an agent cannot take it from another node.
+func (x *Index) ExpectedOwner(c *incremental.Node, ip netip.Addr) Pod {
+	claims := slices.Collect(maps.Values(x.claims.All(c, ip)))
+	if slices.ContainsFunc(claims, func(s state) bool { return s.HostNetwork || s.Node != claims[0].Node }) {
+		return x.Owner(c, ip)
+	}
+	return strongest(claims)
+}
+
+// strongest returns the pod whose claim to an address wins, or the zero Pod. It modifies claims.
+func strongest(claims []state) Pod {
+	claims = slices.DeleteFunc(claims, func(s state) bool { return s.HostNetwork }) // the address is the node's
 	if len(claims) == 0 {
 		return Pod{}
 	}
@@ -101,7 +122,7 @@ func (x *Index) Owner(c *incremental.Node, ip netip.Addr) Pod {
 		}
 		return 0
 	}
-	return slices.MaxFunc(slices.Collect(maps.Values(claims)), func(a, b state) int {
+	return slices.MaxFunc(claims, func(a, b state) int {
 		return cmp.Or(rank(b.Terminating)-rank(a.Terminating), rank(a.Ready)-rank(b.Ready), cmp.Compare(a.Created, b.Created), a.Compare(b.Name))
 	}).Pod
 }
