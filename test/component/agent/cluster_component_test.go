@@ -66,6 +66,7 @@ type cluster struct {
 	elsewhere []*resource.Resource        // further resources of the Registry scope
 	warnings  []*discoveryv1.WarnWorkloadRequest
 
+	statusOnly  bool   // the registrar ignores SandboxIPs, as 0.4.0 does
 	noSuccessor string // the answer to a terminating agent
 }
 
@@ -118,7 +119,7 @@ func (c *cluster) Report(_ context.Context, _ fleet.Peer, req *discoveryv1.Repor
 	c.edit(func() {
 		if w := c.pods[req.GetPod().GetUid()]; w != nil {
 			if w.Enrollment = nil; req.GetReason() != "" {
-				w.Enrollment = &meshv1.Enrollment{Meshed: req.GetMeshed(), Reason: req.GetReason(), Message: req.GetMessage()}
+				w.Enrollment = &meshv1.Enrollment{Meshed: req.GetMeshed(), Reason: req.GetReason(), Message: req.GetMessage(), SandboxIps: req.GetSandboxIps()}
 			}
 		}
 	})
@@ -196,6 +197,11 @@ func (c *cluster) records() map[scope.Scope][]*resource.Resource {
 		}
 		if mesh.IsChanging(w) {
 			settings.ChangingNamespaces = []string{namespace}
+		}
+		for _, ip := range w.GetEnrollment().GetSandboxIps() {
+			if !c.statusOnly && !slices.Contains(w.GetIps(), ip) {
+				add(scope.Registry(), ip, &meshv1.Peer{Ip: ip, Uid: name, Namespace: namespace, Name: name, Identity: w.GetIdentity(), Node: nodeName})
+			}
 		}
 		for _, ip := range w.GetIps() {
 			identity := ""

@@ -11,6 +11,7 @@ import (
 	discoveryv1 "aether.io/aether/api/discovery/v1"
 	meshv1 "aether.io/aether/api/mesh/v1"
 	"aether.io/aether/internal/mesh/agent/lifecycle"
+	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
 	"aether.io/aether/internal/process/run"
@@ -69,7 +70,8 @@ func (w *Writer) Current(pod *meshv1.Workload) (lifecycle.Condition, error) {
 
 func (w *Writer) current(pod *meshv1.Workload) (lifecycle.Condition, error) {
 	e := pod.GetEnrollment()
-	recorded := lifecycle.Condition{Meshed: e.GetMeshed(), Reason: e.GetReason(), Message: e.GetMessage()}
+	ips, _ := mesh.ParseSandboxIPs(e.GetSandboxIps()) // the controller sends only valid ones
+	recorded := lifecycle.Condition{Meshed: e.GetMeshed(), Reason: e.GetReason(), Message: e.GetMessage(), SandboxIPs: ips}
 	p := w.pods[pod.GetUid()]
 	switch {
 	case p == nil:
@@ -136,7 +138,9 @@ func (w *Writer) Run(ctx context.Context) error {
 }
 
 func (w *Writer) request(ctx context.Context, p *write, c lifecycle.Condition) {
-	err := w.c.Reporter.ReportWorkload(ctx, &discoveryv1.ReportWorkloadRequest{Pod: p.pod, Meshed: c.Meshed, Reason: c.Reason, Message: c.Message})
+	err := w.c.Reporter.ReportWorkload(ctx, &discoveryv1.ReportWorkloadRequest{
+		Pod: p.pod, Meshed: c.Meshed, Reason: c.Reason, Message: c.Message, SandboxIps: c.SandboxIPs.Strings(),
+	})
 	defer w.c.Wake()
 	defer w.wake.Send()
 	w.mu.Lock()

@@ -55,6 +55,9 @@ type Timing struct {
 	// a Pending pod may lack an SVID from SPIRE, because a new entry can take 10s to arrive. It must
 	// leave time to enroll the pod within cni.AddTimeout. Default 20s.
 	Missing time.Duration
+	// Listing is how long a new pod waits for the registrar to list its addresses. It then starts without
+	// that, because the registrar may be down or of an earlier release. Default 3s.
+	Listing time.Duration
 	// Port is how long a pod that listens on one of Envoy's ports can delay a handover. Default 1m.
 	Port time.Duration
 }
@@ -72,6 +75,8 @@ func (t Timing) settle(f Facts) time.Duration {
 }
 
 func (t Timing) missing() time.Duration { return cmp.Or(t.Missing, 20*time.Second) }
+
+func (t Timing) listing() time.Duration { return cmp.Or(t.Listing, 3*time.Second) }
 
 // Membership is whether a pod belongs in the mesh.
 type Membership uint8
@@ -118,6 +123,8 @@ type Condition struct {
 	Meshed  bool   `json:"meshed"`
 	Reason  string `json:"reason"`
 	Message string `json:"message,omitempty"`
+	// SandboxIPs are written together with the condition.
+	SandboxIPs mesh.SandboxIPs `json:"-"`
 }
 
 // isBlocked reports whether the condition was written for a Blocked pod.
@@ -144,6 +151,10 @@ type Facts struct {
 	Withdrawal Condition
 	// NamespaceChanging means that a running pod of the namespace, on any node, has yet to join or leave.
 	NamespaceChanging bool
+	// SandboxIPs are the sandbox's addresses until the pod's status lists them.
+	SandboxIPs mesh.SandboxIPs
+	// Unlisted means that the registrar does not list the pod at one of the SandboxIPs.
+	Unlisted bool
 
 	Sandbox       string // the sandbox's ID
 	SearchError   string // why the pod's network namespace was not found
@@ -169,8 +180,8 @@ type State struct {
 	Unannounced bool `json:"unannounced,omitempty"`
 	// Settled means that peers use mutual TLS, so strict mode can apply.
 	Settled bool `json:"settled,omitempty"`
-	// Seen is when the wait of the current phase began: when an Enrolled pod became a Peer, when an
-	// Absent pod was first missed, or when a Pending pod first had an SVIDFailure.
+	// Seen is when the wait of the current phase began: when an Enrolled pod became a Peer or, if it is
+	// new, had its SandboxIPs stored; when an Absent pod was first missed; or when a Pending pod first had an SVIDFailure.
 	Seen time.Time `json:"seen,omitzero"`
 }
 
@@ -232,6 +243,9 @@ func (s State) Next(f Facts, t Timing, now time.Time) (State, time.Time) {
 	case s.Phase == Enrolled && !s.Settled:
 		s.Seen, due = timer(s.Seen, f.Peer, t.settle(f), now)
 		s.Settled = !due.IsZero() && !now.Before(due)
+	case s.Phase == Enrolled && s.AtStart:
+		stored := !s.Seen.IsZero() || f.Condition == enrolledAtStart(f)
+		s.Seen, due = timer(s.Seen, f.Unlisted && stored, t.listing(), now)
 	}
 	if !due.After(now) {
 		due = time.Time{}

@@ -88,7 +88,7 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 	case f.Membership == Excluded:
 		return &f.Withdrawal
 	case s.Phase == Enrolled && s.AtStart:
-		return &Condition{Meshed: true, Reason: ReasonEnrolled}
+		return new(enrolledAtStart(f))
 	case s.Phase == Enrolled && s.isStrictPending(f):
 		return new(strictPending(f.Sandbox))
 	case s.Phase == Enrolled:
@@ -101,6 +101,8 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 	case f.Condition.Meshed && s.Unannounced && !f.Condition.names(f.Sandbox): // it describes an earlier sandbox
 		return &Condition{Meshed: true, Reason: mesh.ReasonUnconfirmed, Message: "The pod restarted without the CNI plugin. " +
 			"Strict mode and AccessPolicies do NOT protect it until the agent has enrolled it. If this lasts, check the node's agent pod."}
+	case f.Condition.SandboxIPs != (mesh.SandboxIPs{}) && f.Condition.SandboxIPs != f.SandboxIPs: // another pod may get them
+		return &Condition{Meshed: f.Condition.Meshed, Reason: f.Condition.Reason, Message: f.Condition.Message}
 	case f.Condition.Meshed:
 		return nil // peers must not fall back to plaintext because of a failure
 	case s.Phase == Pending && s.overdue(t, now) && f.SVIDFailure.Reason != "" && !f.SVIDFailure.Rejected:
@@ -111,6 +113,10 @@ func (s State) condition(f Facts, t Timing, now time.Time) *Condition {
 		return &Condition{Reason: ReasonCaptureFailed, Message: "The agent cannot write the pod's nftables rules: " + clip(f.RulesError)}
 	}
 	return nil
+}
+
+func enrolledAtStart(f Facts) Condition {
+	return Condition{Meshed: true, Reason: ReasonEnrolled, SandboxIPs: f.SandboxIPs}
 }
 
 // enrolledWhileRunning names the sandbox, because the controller records an Event only if the condition changes.
@@ -157,6 +163,8 @@ func (s State) Waiting(f Facts, t Timing, now time.Time) string {
 		return "the pod's nftables rules"
 	case want != nil && *want != f.Condition:
 		return "the controller to write the pod's Meshed condition"
+	case s.AtStart && f.Unlisted && now.Before(s.Seen.Add(t.listing())):
+		return "the registrar to list the pod's addresses"
 	}
 	return ""
 }

@@ -64,6 +64,15 @@ func (r *Reconciler) takeAdditions(ctx context.Context, now time.Time) {
 	r.additions = nil
 }
 
+// finishAdditions lets the pods start that wait for nothing.
+func (r *Reconciler) finishAdditions() {
+	for _, p := range r.pods {
+		if p.waiting == "" {
+			p.finish(nil)
+		}
+	}
+}
+
 // finish answers the pod's ADD calls.
 func (p *pod) finish(err error) {
 	for _, a := range p.waiters {

@@ -125,6 +125,14 @@ func (p *pod) addresses() (ip, second netip.Addr) {
 	return ipv4, ipv6
 }
 
+// unpublishedIPs returns the sandbox's addresses, or none once the pod's status lists one of them.
+func (p *pod) unpublishedIPs() mesh.SandboxIPs {
+	if slices.ContainsFunc(p.sandbox.IPs, func(ip netip.Addr) bool { return slices.Contains(p.ips, ip) }) {
+		return mesh.SandboxIPs{}
+	}
+	return mesh.NewSandboxIPs(p.sandbox.IPs...)
+}
+
 func (p *pod) svidRequest(m lifecycle.Membership) svidstore.Pod {
 	return svidstore.Pod{UID: p.uid, Namespace: p.Namespace, Name: p.Name, Identity: p.Identity, Member: m == lifecycle.Member}
 }
@@ -187,6 +195,8 @@ func (r *Reconciler) observe(p *pod, enrolled map[string]bool, now time.Time) (f
 	if p.worker == nil {
 		return f, p.searchError
 	}
+	f.SandboxIPs = p.unpublishedIPs()
+	f.Unlisted = slices.ContainsFunc(f.SandboxIPs.List(), func(ip netip.Addr) bool { return r.peers[ip.String()] != p.uid })
 	svid, svidErr := r.c.SVIDs.Get(p.svidRequest(f.Membership))
 	if failure, ok := errors.AsType[*svidstore.Failure](svidErr); ok {
 		f.SVIDFailure = lifecycle.SVIDFailure(*failure)
@@ -232,9 +242,7 @@ func (r *Reconciler) advancePods(now time.Time) time.Time {
 		p.EgressListening = p.EgressListening && p.want.Listeners != lifecycle.NoListeners
 		r.checkPorts(p, now)
 		p.waiting = cmp.Or(state.Waiting(facts, r.c.Timing, now), r.awaitsAudit(p))
-		if p.waiting == "" {
-			p.finish(nil)
-		} else if cause != "" {
+		if p.waiting != "" && cause != "" {
 			p.waiting += ": " + cause
 		}
 	}

@@ -191,6 +191,7 @@ func (r *Reconciler) visitPods(ctx context.Context, envoy resource.Observed, now
 	next.add(r.scheduleCensus(ctx, now))
 	next.add(r.publishRechecks(now))
 	r.configurePods()
+	r.finishAdditions() // after the capture sets have the new pods' addresses
 	r.answerFeeds(envoy)
 	r.save()
 	next.add(r.writeManaged(now))
