@@ -295,13 +295,12 @@ func TestAddWaitsForTheAgent(t *testing.T) {
 	a.expect(t, "ADD abc", "ADD abc")
 }
 
-func TestAddDoesNotWaitForASilentAgent(t *testing.T) {
+func TestAddDoesNotWaitForAnAgentThatIsDown(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(*testing.T, *node)
 		want    string
 	}{
 		"after a reboot": {func(*testing.T, *node) {}, "aether-agent is not running"},
-		"stuck":          {func(t *testing.T, n *node) { n.listenSilently(t) }, "aether-agent did not answer"},
 		"stopped":        {func(t *testing.T, n *node) { n.stopAgentAt(t, time.Now().Add(-time.Hour)) }, "aether-agent is not running"},
 		"without Envoy": {func(t *testing.T, n *node) {
 			n.down = errors.New("no Envoy")
@@ -328,7 +327,7 @@ func (n *node) stopAgentAt(t *testing.T, at time.Time) {
 	must.NoError(t, os.Chtimes(filepath.Dir(n.socket), at, at))
 }
 
-// longSilence exceeds the time that ADD waits for a silent agent.
+// longSilence exceeds the time that ADD waits for an agent that is down.
 const longSilence = 4 * time.Second
 
 func TestAddWaitsForALiveAgent(t *testing.T) {
@@ -342,6 +341,29 @@ func TestAddWaitsForALiveAgent(t *testing.T) {
 	})
 	must.NoError(t, n.add(t.Context()))
 	a.expect(t, "ADD abc")
+}
+
+func TestAddWaitsForASlowAgent(t *testing.T) {
+	n := newNode(t, "1.0.0")
+	l := n.listenSilently(t)
+	result := make(chan error, 1)
+	go func() { result <- n.add(t.Context()) }()
+	select {
+	case err := <-result:
+		t.Fatalf("ADD returned %v while the agent's socket accepted connections", err)
+	case <-time.After(longSilence):
+	}
+	conn := must.Get(l.Accept())(t) // the request precedes the first ping
+	defer conn.Close()
+	must.Get(conn.Write([]byte(`{"ok":true}`)))(t)
+	must.NoError(t, <-result)
+}
+
+func TestAddGivesUpOnAStuckAgent(t *testing.T) {
+	t.Setenv(timeoutVariable, "300ms")
+	n := newNode(t, "1.0.0")
+	n.listenSilently(t)
+	expectError(t, n.add(t.Context()), "pod shop/api cannot join", "aether-agent did not answer")
 }
 
 func TestAddWaitsForARestartingAgent(t *testing.T) {
