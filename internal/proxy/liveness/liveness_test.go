@@ -13,6 +13,7 @@ func TestOnlySustainedSilenceMeansFrozen(t *testing.T) {
 	for name, tt := range map[string]struct {
 		dialErr              error
 		silence, after       time.Duration // Envoy is silent at first, and then answers
+		delay                time.Duration // of each answer
 		unresponsive, frozen bool
 	}{
 		"answering":       {after: time.Minute},
@@ -22,6 +23,7 @@ func TestOnlySustainedSilenceMeansFrozen(t *testing.T) {
 		"silent for 4 s":  {silence: time.Hour, after: 4 * time.Second},
 		"silent for 25 s": {silence: time.Hour, after: 25 * time.Second, unresponsive: true},
 		"silent for 30 s": {silence: time.Hour, after: 30 * time.Second, unresponsive: true, frozen: true},
+		"slow":            {delay: 20 * time.Second, after: time.Hour, unresponsive: true},
 		"recovered":       {silence: time.Minute, after: 70 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -32,7 +34,11 @@ func TestOnlySustainedSilenceMeansFrozen(t *testing.T) {
 					if tt.dialErr == nil && time.Since(start) >= tt.silence {
 						go func() {
 							_, _ = envoy.Read(make([]byte, 512))
-							_, _ = envoy.Write([]byte("HTTP/1.1 200 OK\r\n\r\n"))
+							select {
+							case <-time.After(tt.delay):
+								_, _ = envoy.Write([]byte("HTTP/1.1 200 OK\r\n\r\n"))
+							case <-t.Context().Done():
+							}
 						}()
 					}
 					return client, tt.dialErr
