@@ -11,6 +11,8 @@ Envoy exits immediately on SIGTERM, so both containers wait in preStop until con
 Envoy answers its own liveness probe, so a failure of aether-proxy never restarts it. It answers only
 after its first configuration, which can take as long as a controller outage, so the startup probe
 has no practical limit. The liveness probe's grace period cuts the preStop hook short.
+
+The liveness probes have long timeouts and low thresholds, because a process on a busy node answers late.
 */}}
 {{- define "aether.proxyPod" -}}
 {{- $shared := .shared }}
@@ -114,6 +116,7 @@ spec:
       startupProbe:
         httpGet: {path: /startz, port: health}
         periodSeconds: 1
+        timeoutSeconds: 5
         failureThreshold: 60
       readinessProbe:
         httpGet: {path: /servingz, port: health}
@@ -123,8 +126,8 @@ spec:
       livenessProbe:
         httpGet: {path: /healthz, port: health}
         periodSeconds: 10
-        timeoutSeconds: 5
-        failureThreshold: 6
+        timeoutSeconds: 30
+        failureThreshold: 2
       lifecycle:
         preStop:
           exec: {command: [/usr/local/bin/aether-proxy, drain, --drain-socket=/var/run/aether/drain.sock, --timeout={{ $grace }}s]}
@@ -177,8 +180,8 @@ spec:
       livenessProbe:
         httpGet: {path: /healthz, port: envoy-probe}
         periodSeconds: 5
-        timeoutSeconds: 10
-        failureThreshold: 3
+        timeoutSeconds: 15
+        failureThreshold: 2
         terminationGracePeriodSeconds: 1
       readinessProbe:
         httpGet: {path: /servingz, port: 8082}

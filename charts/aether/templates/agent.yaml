@@ -156,6 +156,7 @@ spec:
           startupProbe:
             httpGet: {path: /startz, port: health}
             periodSeconds: 1
+            timeoutSeconds: 5
             failureThreshold: 60
             terminationGracePeriodSeconds: 1
           # A rollout deletes an unready pod without waiting for its successor, so a slow answer must not count as a failure.
@@ -167,8 +168,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: health}
             periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
+            timeoutSeconds: 30
+            failureThreshold: 2
             terminationGracePeriodSeconds: 1
           lifecycle:
             {{- if $launcher }}
@@ -244,8 +245,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: envoy-probe}
             periodSeconds: 5
-            timeoutSeconds: 10
-            failureThreshold: 3
+            timeoutSeconds: 15
+            failureThreshold: 2
             terminationGracePeriodSeconds: 1
           lifecycle:
             preStop:
