@@ -178,6 +178,7 @@ data:
           startupProbe:
             httpGet: {path: /startz, port: health}
             periodSeconds: 1
+            timeoutSeconds: 5
             failureThreshold: 60
           readinessProbe:
             httpGet: {path: /servingz, port: health}
@@ -187,8 +188,8 @@ data:
           livenessProbe:
             httpGet: {path: /healthz, port: health}
             periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
+            timeoutSeconds: 30
+            failureThreshold: 2
           lifecycle:
             preStop:
               exec: {command: [/usr/local/bin/aether-proxy, drain, --drain-socket=/var/run/aether/drain.sock, --timeout=60s]}
@@ -239,8 +240,8 @@ data:
           livenessProbe:
             httpGet: {path: /healthz, port: envoy-probe}
             periodSeconds: 5
-            timeoutSeconds: 10
-            failureThreshold: 3
+            timeoutSeconds: 15
+            failureThreshold: 2
             terminationGracePeriodSeconds: 1
           readinessProbe:
             httpGet: {path: /servingz, port: 8082}
@@ -595,7 +596,7 @@ spec:
         app.kubernetes.io/component: controller
       annotations:
         # Restart the controller when the template changes, because it is read only at startup.
-        checksum/proxy-template: a5d1de0844b86bf9a8a967e949167123a977649580c8423e5a977d4721201b22
+        checksum/proxy-template: df231dacb84ec903c20b89a0c84fdeb9c1431f703dd473f8e7bbfc431abeb4a4
     spec:
       serviceAccountName: aether-controller
       automountServiceAccountToken: true
@@ -794,6 +795,7 @@ spec:
           startupProbe:
             httpGet: {path: /startz, port: health}
             periodSeconds: 1
+            timeoutSeconds: 5
             failureThreshold: 60
           readinessProbe:
             httpGet: {path: /servingz, port: health}
@@ -803,8 +805,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: health}
             periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
+            timeoutSeconds: 30
+            failureThreshold: 2
           lifecycle:
             preStop:
               exec: {command: [/usr/local/bin/aether-proxy, drain, --drain-socket=/var/run/aether/drain.sock, --timeout=60s]}
@@ -855,8 +857,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: envoy-probe}
             periodSeconds: 5
-            timeoutSeconds: 10
-            failureThreshold: 3
+            timeoutSeconds: 15
+            failureThreshold: 2
             terminationGracePeriodSeconds: 1
           readinessProbe:
             httpGet: {path: /servingz, port: 8082}
