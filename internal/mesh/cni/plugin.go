@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// AddTimeout is how long ADD waits for a live agent to enroll a pod. The kubelet then retries.
+	// AddTimeout is how long ADD waits for a live agent to enroll a pod, unless the agent is short of CPU.
+	// The kubelet then retries.
 	AddTimeout = 30 * time.Second
 
 	checkTimeout  = 5 * time.Second
@@ -79,7 +80,7 @@ func (p Plugin) add(ctx context.Context, args *skel.CmdArgs) error {
 }
 
 // enroll repeats the request until the agent accepts it, the namespace leaves the mesh or time runs out.
-// Time runs out early if the agent or its Envoy is not running.
+// Time runs out early if the agent or its Envoy is not running, and late if the agent is slow.
 func (p Plugin) enroll(ctx context.Context, in input, pod sandbox.Pod, args *skel.CmdArgs) error {
 	failed := func(code uint, cause string) error {
 		return types.NewError(code, fmt.Sprintf("pod %s cannot join the Aether mesh: %s", pod, cause), "")
@@ -102,12 +103,12 @@ func (p Plugin) enroll(ctx context.Context, in input, pod sandbox.Pod, args *ske
 	defer watcher.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watcher.Go(func() { cancel(watchAgent(ctx, in.Socket)) })
+	watch := &agentWatch{socket: in.Socket, start: time.Now(), timeout: cmp.Or(p.AddTimeout, AddTimeout)}
+	watcher.Go(func() { cancel(watch.run(ctx)) })
 
 	req := request{Command: commandAdd, ID: args.ContainerID, NetNS: namespace, Pod: pod, IPs: ips}
-	timeout := cmp.Or(p.AddTimeout, AddTimeout)
-	for deadline := time.Now().Add(timeout); ; {
-		resp, err := call(ctx, in.Socket, req, time.Until(deadline))
+	for {
+		resp, err := call(ctx, in.Socket, req, time.Until(watch.deadline()))
 		switch {
 		case err != nil:
 			resp.Error = err.Error()
@@ -120,8 +121,8 @@ func (p Plugin) enroll(ctx context.Context, in input, pod sandbox.Pod, args *ske
 			return nil
 		}
 		// An attempt with almost no time left would fail for that reason and hide the real cause.
-		if time.Until(deadline) < 2*retryInterval {
-			return failed(types.ErrTryAgainLater, fmt.Sprintf("gave up after %v: %s", timeout, resp.Error))
+		if deadline := watch.deadline(); time.Until(deadline) < 2*retryInterval {
+			return failed(types.ErrTryAgainLater, fmt.Sprintf("gave up after %v: %s", deadline.Sub(watch.start).Round(retryInterval), resp.Error))
 		}
 		select {
 		case <-time.After(retryInterval):

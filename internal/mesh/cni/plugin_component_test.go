@@ -359,6 +359,31 @@ func TestAddWaitsForASlowAgent(t *testing.T) {
 	must.NoError(t, <-result)
 }
 
+func TestSlowAnswersExtendAddUpToALimit(t *testing.T) {
+	t.Setenv(timeoutVariable, "1s")
+	n := newNode(t, "1.0.0")
+	l := n.listenSilently(t)
+	go func() { // returns when l is closed
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			go answerSlowly(conn)
+		}
+	}()
+	err := n.add(t.Context())
+	expectError(t, err, "pod shop/api cannot join", "gave up after")
+	if strings.Contains(err.Error(), "gave up after 1s") {
+		t.Errorf("ADD did not wait longer for a slow agent: %v", err)
+	}
+}
+
+// answerSlowly stands in for an agent that is short of CPU. It passes a ping late, and never finishes an ADD.
+func answerSlowly(conn net.Conn) {
+	defer conn.Close()
+	var req struct{ Command string }
+	_ = json.NewDecoder(conn).Decode(&req)
+	<-time.After(300 * time.Millisecond)
+	_, _ = fmt.Fprintf(conn, `{"ok":%t}`, req.Command == "PING")
+}
+
 func TestAddGivesUpOnAStuckAgent(t *testing.T) {
 	t.Setenv(timeoutVariable, "300ms")
 	n := newNode(t, "1.0.0")

@@ -26,7 +26,7 @@ import (
 type Handler interface {
 	// Add returns nil once the pod may start, because it is enrolled or does not belong in the mesh.
 	// The sandbox is valid, is in phase Joining and is not stored yet. After an error the plugin
-	// repeats the call until AddTimeout. The runtime then calls Delete if the sandbox was stored.
+	// repeats the call until it gives up. The runtime then calls Delete if the sandbox was stored.
 	Add(ctx context.Context, s sandbox.Sandbox) error
 	// Check returns an error if a stored sandbox lacks listeners or rules that it should have.
 	Check(ctx context.Context, id string) error
