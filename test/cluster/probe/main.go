@@ -1,10 +1,11 @@
 // Command probe runs in test pods. It serves its hostname over HTTP, echoes requests (see package
-// echo), acts as a meshed application, or fetches a URL.
+// echo), acts as a meshed application, fetches a URL, or keeps all CPUs busy.
 //
 //	probe serve ADDRESS
 //	probe echo PORT
 //	probe app HTTP-PORT,TCP-PORT
 //	probe get URL
+//	probe spin DURATION
 package main
 
 import (
@@ -14,7 +15,9 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"runtime"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -23,7 +26,7 @@ import (
 
 func main() {
 	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "want serve ADDRESS, echo PORT, app HTTP-PORT,TCP-PORT or get URL")
+		fmt.Fprintln(os.Stderr, "want serve ADDRESS, echo PORT, app HTTP-PORT,TCP-PORT, get URL or spin DURATION")
 		os.Exit(2)
 	}
 	run := get
@@ -34,6 +37,8 @@ func main() {
 		run = reply
 	case "app":
 		run = app
+	case "spin":
+		run = spin
 	}
 	if err := run(os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, "probe:", err)
@@ -93,4 +98,24 @@ func get(url string) error {
 	}
 	_, err = io.Copy(os.Stdout, resp.Body)
 	return err
+}
+
+// spin keeps eight threads for each CPU busy until the duration has passed.
+func spin(duration string) error {
+	d, err := time.ParseDuration(duration)
+	if err != nil {
+		return err
+	}
+	threads, end := 8*runtime.NumCPU(), time.Now().Add(d)
+	runtime.GOMAXPROCS(threads)
+	var all sync.WaitGroup
+	for range threads {
+		all.Go(func() {
+			for time.Now().Before(end) {
+				continue
+			}
+		})
+	}
+	all.Wait()
+	return nil
 }

@@ -21,7 +21,7 @@ import (
 const EnvoyImage = "docker.io/envoyproxy/envoy:v1.40.0"
 
 // ProbeImage contains the probe command, the backend for tests. Change the tag when the command changes.
-const ProbeImage = "aether.test/probe:3"
+const ProbeImage = "aether.test/probe:4"
 
 // exampleImage is the public backend image in examples/kubernetes. The probe stands in for it, with the
 // same user and port.
