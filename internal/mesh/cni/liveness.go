@@ -6,37 +6,78 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
+	"syscall"
 	"time"
 )
 
 const (
-	// silenceTimeout is how long ADD waits for an agent that does not answer or is down. It is short because
+	// downTimeout is how long ADD waits while the agent or its Envoy is not running. It is short because
 	// containerd 2 stalls all pods of the node if its CNI configuration changes during an ADD.
-	silenceTimeout = 2500 * time.Millisecond
+	downTimeout = 2500 * time.Millisecond
 	// restartWindow is how long ADD waits after an agent has stopped or started. The kubelet's retry of a
 	// failed ADD can take longer than a restart or a handover.
 	restartWindow = 10 * time.Second
-	pingInterval  = 250 * time.Millisecond
+	// The time between pings doubles while they succeed. The pings of many pods would otherwise use up the
+	// CPU share of a busy node's agent.
+	minPingInterval = 250 * time.Millisecond
+	maxPingInterval = 4 * time.Second
+	// slowPing is the time for an answer above which the agent counts as short of CPU.
+	slowPing = 250 * time.Millisecond
+	// maxAddTimeouts bounds the wait for a slow agent, in multiples of the timeout of ADD. The default of
+	// 3 minutes is below the 4 minutes that the kubelet gives a sandbox.
+	maxAddTimeouts = 6
 )
 
-// watchAgent returns an error when the agent has been silent or down for too long, or when ctx is done.
-func watchAgent(ctx context.Context, socket string) error {
-	for answered := time.Now(); ; {
+// agentWatch pings the agent during one ADD.
+type agentWatch struct {
+	socket  string
+	start   time.Time
+	timeout time.Duration
+	slowAt  atomic.Int64 // the time.Duration from start to the last slow answer
+}
+
+// deadline returns when ADD gives up. Each slow answer restarts the timeout, because a new sandbox would
+// only add to the agent's work.
+func (w *agentWatch) deadline() time.Time {
+	return w.start.Add(min(time.Duration(w.slowAt.Load())+w.timeout, maxAddTimeouts*w.timeout))
+}
+
+// run returns an error when the agent has been down for too long, or when ctx is done.
+func (w *agentWatch) run(ctx context.Context) error {
+	var down time.Duration
+	for interval := minPingInterval; ; {
 		select {
-		case <-time.After(pingInterval):
+		case <-time.After(interval):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		resp, err := call(ctx, socket, request{Command: commandPing}, max(silenceTimeout-time.Since(answered)-replyMargin, 0))
-		if err == nil && !resp.OK && !resp.Permanent {
-			err = errors.New(resp.Error)
-		}
+		err := w.ping(ctx)
 		if err == nil {
-			answered = time.Now()
-		} else if silence := time.Since(answered); silence >= silenceTimeout && !isRestarting(socket) {
-			return fmt.Errorf("gave up after %v: %w", silence.Round(retryInterval), err)
+			down, interval = 0, min(2*interval, maxPingInterval)
+			continue
+		}
+		down, interval = down+minPingInterval, minPingInterval
+		if down >= downTimeout && !isRestarting(w.socket) {
+			return fmt.Errorf("gave up after %v: %w", time.Since(w.start).Round(retryInterval), err)
 		}
 	}
+}
+
+// ping returns an error if no agent serves the socket, or if the agent reports that it can enroll no pod.
+// Silence is no error, because the agent of a busy node is slow. Its liveness probe restarts it if it hangs.
+func (w *agentWatch) ping(ctx context.Context) error {
+	asked := time.Now()
+	resp, err := call(ctx, w.socket, request{Command: commandPing}, AddTimeout)
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, syscall.EAGAIN): // EAGAIN: the backlog is full
+		return nil
+	case err == nil && !resp.OK && !resp.Permanent:
+		return errors.New(resp.Error)
+	case err == nil && time.Since(asked) > slowPing:
+		w.slowAt.Store(int64(time.Since(w.start)))
+	}
+	return err
 }
 
 // isRestarting reports whether an agent stopped or started within restartWindow. Both change the socket's
