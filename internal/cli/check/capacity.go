@@ -1,6 +1,7 @@
 package check
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	resourcehelper "k8s.io/component-helpers/resource"
 	scheduling "k8s.io/component-helpers/scheduling/corev1"
 
+	"aether.io/aether/internal/cli/remote"
 	"aether.io/aether/internal/model/mesh"
 	"aether.io/aether/internal/model/plural"
 )
@@ -65,6 +67,8 @@ func checkCapacity(f *facts, v *verdict) {
 		v.notApplicable("an upgrade starts no second agent pod on a node")
 		return
 	}
+	// The role of earlier releases cannot list nodes, and scripts expect a complete report with it.
+	_, v.optional = errors.AsType[*remote.PermissionError](f.nodes.err)
 	if !v.known(f.clients.err, f.nodes.err, f.loads.err) {
 		return
 	}

@@ -416,8 +416,9 @@ func meshFaults() map[string]func(rig) {
 		},
 		"role without nodes": func(r rig) {
 			r.replace("clusterrole/aether-check", "/rules/1/resources", `["namespaces"]`)
-			if !r.expect(outcome{upgradeCapacity: "skipped CannotRun you need permission to list nodes"}, as("reader")).Passed {
-				r.Error("the report has not passed")
+			report := r.expect(outcome{upgradeCapacity: "skipped CannotRun you need permission to list nodes"}, as("reader"))
+			if !report.Passed || !report.Complete {
+				r.Errorf("got passed=%t and complete=%t, want both", report.Passed, report.Complete)
 			}
 		},
 		"plugin not installed": func(r rig) {

@@ -22,6 +22,7 @@ type verdict struct {
 	inapplicable bool
 	findings     []*finding
 	unknown      []string // why parts of the check could not run
+	optional     bool     // what is unknown leaves the report complete
 	unverified   string   // why the check had nothing to observe, which an earlier failure may explain
 }
 
@@ -86,7 +87,7 @@ func evaluate(f *facts, checks []definition) Report {
 		if roots[d.name] = c.DependsOn; c.Result == Failed {
 			roots[d.name], r.Passed = d.name, false
 		}
-		r.Complete = r.Complete && len(c.NotChecked) == 0
+		r.Complete = r.Complete && (len(c.NotChecked) == 0 || v.optional)
 		r.Checks = append(r.Checks, c)
 	}
 	return r
