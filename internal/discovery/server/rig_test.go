@@ -215,6 +215,11 @@ func (r *records) wait(t testing.TB, parts ...string) {
 
 func newRig(t testing.TB, change ...func(*server.Config)) *rig {
 	t.Helper()
+	return newRigWithTLS(t, (*authority).serverTLS, change...)
+}
+
+func newRigWithTLS(t testing.TB, serverTLS func(*authority) *tls.Config, change ...func(*server.Config)) *rig {
+	t.Helper()
 	td, err := svid.ParseTrustDomain("cluster.local")
 	if err != nil {
 		t.Fatal(err)
@@ -247,7 +252,7 @@ func newRig(t testing.TB, change ...func(*server.Config)) *rig {
 	r.addr = lis.Addr().String()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- r.s.Serve(ctx, lis, r.ca.serverTLS()) }()
+	go func() { done <- r.s.Serve(ctx, lis, serverTLS(r.ca)) }()
 	r.stop = sync.OnceFunc(func() {
 		cancel()
 		select {

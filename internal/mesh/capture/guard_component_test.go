@@ -188,3 +188,33 @@ func TestAWideEphemeralRangeOmitsEnvoysPorts(t *testing.T) {
 		t.Errorf("the reserved ports are %q after the pod has left, want %q", got, own)
 	}
 }
+
+// An open connection that is not a probe loses access when its pod turns strict.
+func TestOpenConnectionsThroughANodePortAreRelayed(t *testing.T) {
+	p, node, outside := newPod(t), newPod(t), newPod(t)
+	publish(t, node, p.port(81))
+	guard := NewGuard(node.Namespace)
+	for name, c := range map[string]struct {
+		from    pod
+		to      netip.AddrPort
+		relayed bool
+	}{
+		"a probe":                   {node, p.port(81), false},
+		"a client of the node port": {outside, node.port(nodePort), true},
+		"the node at its own port":  {node, node.port(nodePort), true},
+		"a client on another route": {outside, p.port(81), false},
+	} {
+		conn := c.from.client().expect(t, c.to, "app")
+		seen := netip.MustParseAddrPort(conn.LocalAddr().String())
+		if c.relayed { // the node masquerades, and keeps the port
+			seen = netip.AddrPortFrom(node.IP, seen.Port())
+		}
+		if got := guard.IsRelayed(seen, p.port(81)); got != c.relayed {
+			t.Errorf("%s: relayed is %t", name, got)
+		}
+	}
+	node.Delete()
+	if !guard.IsRelayed(node.port(1), p.port(81)) {
+		t.Error("a connection counts as a probe although the node's table cannot be read")
+	}
+}

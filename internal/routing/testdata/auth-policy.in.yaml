@@ -42,6 +42,8 @@ spec:
   - {name: no-grant, matches: [{path: {value: /no-grant}}], backendRefs: [{name: cart, port: 80}]}
   - {name: outside, matches: [{path: {value: /outside}}], backendRefs: [{name: cart, port: 80}]}
   - {name: plaintext, matches: [{path: {value: /plaintext}}], backendRefs: [{name: cart, port: 80}]}
+  - {name: no-keys, matches: [{path: {value: /no-keys}}], backendRefs: [{name: cart, port: 80}]}
+  - {name: empty-keys, matches: [{path: {value: /empty-keys}}], backendRefs: [{name: cart, port: 80}]}
 ---
 kind: AuthPolicy
 metadata: {namespace: shop, name: login}
@@ -72,3 +74,18 @@ metadata: {namespace: shop, name: plaintext}
 spec:
   targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: cart, sectionName: plaintext}]
   basic: {secretRef: {name: client}, userHeader: Authorization}
+---
+kind: AuthPolicy
+metadata: {namespace: shop, name: no-keys}
+spec:
+  targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: cart, sectionName: no-keys}]
+  apiKey: {secretRef: {name: missing}}
+---
+kind: Secret
+metadata: {namespace: shop, name: empty}
+---
+kind: AuthPolicy
+metadata: {namespace: shop, name: empty-keys}
+spec:
+  targetRefs: [{group: gateway.networking.k8s.io, kind: HTTPRoute, name: cart, sectionName: empty-keys}]
+  apiKey: {secretRef: {name: empty}}

@@ -1,5 +1,10 @@
 ---
 statuses:
+  AuthPolicy/shop/empty-keys:
+    ancestors:
+      "Gateway shop/web":
+        - "Accepted=False Invalid: spec.apiKey.secretRef: Secret shop/empty has 0 entries, but needs 1 to 10000; requests to the policy's targets fail"
+        - "ResolvedRefs=False InvalidSecretRef: spec.apiKey.secretRef: Secret shop/empty has 0 entries, but needs 1 to 10000"
   AuthPolicy/shop/login:
     ancestors:
       "Gateway shop/web":
@@ -11,6 +16,11 @@ statuses:
       "Gateway shop/web":
         - "Accepted=False Invalid: spec.external.backendRef: backendRef auth/private: no ReferenceGrant in namespace auth allows references from AuthPolicies in namespace shop; requests to the policy's targets fail"
         - "ResolvedRefs=False RefNotPermitted: spec.external.backendRef: backendRef auth/private: no ReferenceGrant in namespace auth allows references from AuthPolicies in namespace shop"
+  AuthPolicy/shop/no-keys:
+    ancestors:
+      "Gateway shop/web":
+        - "Accepted=False Invalid: spec.apiKey.secretRef: Secret shop/missing does not exist; requests to the policy's targets fail"
+        - "ResolvedRefs=False InvalidSecretRef: spec.apiKey.secretRef: Secret shop/missing does not exist"
   AuthPolicy/shop/outside:
     ancestors:
       "Gateway shop/web":
@@ -75,12 +85,16 @@ worlds:
           - "*|shop|login|callback: exact /oauth2/callback, ?state=aether-cba8e9f1-.* -> 404, AuthPolicy shop/login"
           - "*|shop|login|logout: exact /oauth2/logout, cookie=.*aether-cba8e9f1-session.* -> 404, AuthPolicy shop/login"
           - "*|dot-segment: regex (?i).*(?:/|%2f|%5c)\\.\\.?(?:(?:;|/|%2f|%5c).*)? -> 404"
+          - "shop/cart/empty-keys/0: prefix /empty-keys -> 500, AuthPolicy shop/empty-keys"
+          - "shop/cart/empty-keys/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+empty-keys(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/plaintext/0: prefix /plaintext -> 500, AuthPolicy shop/plaintext"
           - "shop/cart/plaintext/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+plaintext(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/no-grant/0: prefix /no-grant -> 500, AuthPolicy shop/no-grant"
           - "shop/cart/no-grant/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+no-grant(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/outside/0: prefix /outside -> 500, AuthPolicy shop/outside"
+          - "shop/cart/no-keys/0: prefix /no-keys -> 500, AuthPolicy shop/no-keys"
           - "shop/cart/outside/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+outside(?:(?:;|/|%2f|%5c).*)? -> 404"
+          - "shop/cart/no-keys/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+no-keys(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "shop/cart/login/0: prefix /login -> shop/cart/80, AuthPolicy shop/login"
           - "shop/cart/login/0/spelling: regex (?i)(?:(?:;[^/]*)?(?:/|%2f|%5c))+login(?:(?:;|/|%2f|%5c).*)? -> 404"
           - "*|shop|login|logged-out: exact /oauth2/logout -> 404, AuthPolicy shop/login"
