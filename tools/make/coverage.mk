@@ -8,14 +8,20 @@ COVER    := -cover -coverpkg=./internal/...,./cmd/...
 # Matches the files that decide access.
 ACCESS   := /internal/(identity|proxy/(authservice|waf)|envoy/(auth|mesh)|routing/(routepolicy/(auth|inspection)policy|podpolicy|credential)|mesh/(capture|agent/direct)|model/(htpasswd|mesh)|discovery/server)/
 
-# go test would point GOCOVERDIR at a directory that it deletes.
+# Code that reviews tokens or stores the CA runs only against an API server.
+WITH_API_SERVER = $(filter $(call packages,$(PACKAGES)),$(call packages,./internal/identity/... ./internal/controller/enrollment ./internal/controller/podowner))
+
+# $(call measure,tag,packages) runs tests. go test would point GOCOVERDIR at a directory that it deletes.
+measure = AETHER_PROGRAMS='$(COVERAGE)/bin' $(GOTESTSUM) $(TEST_ARGS) -timeout 40m -p 2 -parallel 4 -tags $(1) $(COVER) \
+  -exec "env 'GOCOVERDIR=$(COVERAGE)/counters'" $(TESTFLAGS) $(2) -args '-test.gocoverdir=$(COVERAGE)/counters'
+
 .PHONY: coverage coverage-report
-coverage: component-programs ## report the coverage of the unit and component tests in .build/coverage (PACKAGES=patterns)
+coverage: component-programs cluster-programs ## report the coverage of the unit and component tests in .build/coverage (PACKAGES=patterns)
 	@rm -rf '$(COVERAGE)' && mkdir -p '$(COVERAGE)/counters'
 	@$(BUILD) $(COVER) -o '$(COVERAGE)/bin/' ./cmd/...
 	@trap '$(MAKE) coverage-report' EXIT; \
-	  AETHER_PROGRAMS='$(COVERAGE)/bin' $(GOTESTSUM) $(TEST_ARGS) -timeout 40m -p 2 -parallel 4 -tags component $(COVER) \
-	  -exec "env 'GOCOVERDIR=$(COVERAGE)/counters'" $(TESTFLAGS) $(PACKAGES) -args '-test.gocoverdir=$(COVERAGE)/counters'
+	  $(if $(WITH_API_SERVER),$(call measure,cluster,$(WITH_API_SERVER));) \
+	  $(call measure,component,$(PACKAGES))
 
 coverage-report:
 	@$(GO) tool covdata textfmt -i '$(COVERAGE)/counters' -o '$(COVERAGE)/profile.txt'
