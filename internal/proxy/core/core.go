@@ -72,6 +72,7 @@ func New(c Config) (*Core, error) {
 		config.OnPort = p.Linger.NotePort
 		// In the mesh, a new filter chain can be a new restriction, which must not wait.
 		config.MemoryLimit = c.MemoryLimit
+		config.HeapLimit = bootstrap.Config{MemoryLimit: c.MemoryLimit}.Limits().Heap
 	}
 	var err error
 	p.XDS, err = xds.New(config)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"aether.io/aether/internal/envoy"
-	"aether.io/aether/internal/envoy/bootstrap"
 	"aether.io/aether/internal/model/resource"
 	"aether.io/aether/internal/process/backoff"
 	"aether.io/aether/internal/process/logkey"
@@ -359,7 +358,7 @@ func (l *loop) handlePoll(ctx context.Context, v pollResult) {
 	}
 	l.adminFailing = v.err != nil
 	if v.heap > 0 {
-		l.tracker.SetFreeHeap(bootstrap.Config{MemoryLimit: l.cfg.MemoryLimit}.Limits().Heap - v.heap)
+		l.tracker.SetFreeHeap(l.cfg.HeapLimit - v.heap)
 	}
 	l.handleMarker(ctx, v)
 	var clusters []string

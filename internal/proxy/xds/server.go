@@ -39,6 +39,7 @@ type Config struct {
 	LimitBuffers bool
 	// MemoryLimit is Envoy's, in bytes. If it is set, replaced listeners may use up to a third of it.
 	MemoryLimit uint64
+	HeapLimit   int64 // bytes of heap at which Envoy refuses connections; required with MemoryLimit
 
 	// ExternalMeshCA means that the mesh's certificates are not from the built-in CA. Observed then omits
 	// them, because a rotation of that CA would wait for them.
