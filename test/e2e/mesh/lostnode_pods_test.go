@@ -14,7 +14,8 @@ import (
 	"aether.io/aether/test/framework/traffic"
 )
 
-// Both Services have one endpoint on the lost node.
+// Both Services have one endpoint on the lost node. gRPC has its own, because the failed connections of other
+// protocols would get that endpoint ejected.
 const lostNodeServices = `
 apiVersion: v1
 kind: Service
@@ -56,15 +57,29 @@ type steadyCaller struct {
 	err    error
 }
 
-// run returns when all calls that started within the duration have ended.
-func (c *steadyCaller) run(ctx context.Context, duration time.Duration) {
+// run returns when all calls that started within outageTime have ended.
+func (c *steadyCaller) run(ctx context.Context) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	tick := time.NewTicker(callInterval)
 	defer tick.Stop()
-	for began := time.Now(); time.Since(began) < duration && ctx.Err() == nil; <-tick.C {
+	for began := time.Now(); time.Since(began) < outageTime && ctx.Err() == nil; <-tick.C {
 		start := time.Since(began)
 		calls.Go(func() { c.record(start, c.config.Send(ctx, c.kind)) })
+	}
+}
+
+// fillPools makes overlapping calls, which Envoy spreads over its workers. A worker without a pooled connection would
+// soon fail to open one, and so get the endpoint ejected.
+func (c *steadyCaller) fillPools(ctx context.Context) {
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	for range 20 {
+		calls.Go(func() {
+			for range 20 {
+				c.record(0, c.config.Send(ctx, c.kind))
+			}
+		})
 	}
 }
 
@@ -92,36 +107,33 @@ func TestPodsLongCallsAvoidALostNode(t *testing.T) {
 		app{Name: "lost", Node: extraNode.Name(), Labels: "role: server", MilliCPU: 100})
 	r.awaitMeshed("True")
 
-	fromPod := func(port string) traffic.Config {
-		return traffic.Config{Dial: r.from("client"), Address: r.ServiceAddress("servers", port), Host: "servers"}
+	fromPod := func(service, port string) traffic.Config {
+		return traffic.Config{Dial: r.from("client"), Address: r.ServiceAddress(service, port), Host: service}
 	}
 	through := func(gateway string) traffic.Config {
 		return traffic.Config{Address: r.awaitGateway(gateway), Host: "shop.example.com"}
 	}
 	callers := map[string]*steadyCaller{
-		"mesh, HTTP/1.1 POST":    {config: fromPod("80"), kind: traffic.Once},
-		"mesh, gRPC":             {config: fromPod("80"), kind: traffic.GRPC},
-		"mesh, TCP":              {config: fromPod("90"), kind: traffic.TCP},
+		"mesh, HTTP/1.1 POST":    {config: fromPod("servers", "80"), kind: traffic.Once},
+		"mesh, gRPC":             {config: fromPod("grpc", "80"), kind: traffic.GRPC},
+		"mesh, TCP":              {config: fromPod("servers", "90"), kind: traffic.TCP},
 		"Gateway, HTTP/1.1 POST": {config: through("http"), kind: traffic.Once},
 		"Gateway, gRPC":          {config: through("grpc"), kind: traffic.GRPC},
 	}
-	runAll := func(duration time.Duration) {
-		var all sync.WaitGroup
-		for _, c := range callers {
-			c.sent, c.failed = 0, nil
-			all.Go(func() { c.run(t.Context(), duration) })
-		}
-		all.Wait()
-	}
-	runAll(10 * time.Second) // fills the pool of every worker
 	for name, c := range callers {
+		c.fillPools(t.Context())
 		if len(c.failed) > 0 {
 			t.Fatalf("%s: %d calls failed before the outage: %v", name, len(c.failed), c.err)
 		}
+		c.sent = 0
 	}
 
 	r.onNode(extraNode, "nft --file -", dropAll)
-	runAll(outageTime)
+	var all sync.WaitGroup
+	for _, c := range callers {
+		all.Go(func() { c.run(t.Context()) })
+	}
+	all.Wait()
 	for _, name := range slices.Sorted(maps.Keys(callers)) {
 		c := callers[name]
 		last := slices.Max(append(c.failed, 0))
