@@ -7,11 +7,11 @@
   annotations:
     summary: No Aether controller is running or can be scraped. Proxies get no route or endpoint updates, and new proxies cannot start.
     first_step: kubectl --namespace ${NAMESPACE} describe pods --selector app.kubernetes.io/component=controller
-# The value is a Unix time, or +Inf without certificates. Agents of 0.4.0 and earlier have only the second metric.
+# The value is a Unix time. Agents of 0.4.0 and earlier have only the second metric, which is +Inf without certificates.
 - alert: AetherMeshCertificatesNotRenewed
   expr: |
     min(
-      aether_xds_mesh_certificate_expiry_timestamp_seconds{${RELEASE}} < +Inf
+      aether_xds_mesh_certificate_expiry_timestamp_seconds{${RELEASE}}
       or aether_agent_svid_earliest_expiry_timestamp_seconds{${RELEASE}, job="aether-agent"} < +Inf
     )
     unless on () (up{${RELEASE}, job="aether-controller"} == 1)

@@ -1,7 +1,6 @@
 package xds
 
 import (
-	"math"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,7 +14,7 @@ type metrics struct {
 	refused   prometheus.Gauge
 	pending   prometheus.Gauge
 	lastGood  prometheus.Gauge
-	expiry    prometheus.Gauge
+	expiry    *prometheus.GaugeVec // has no labels, and at most one series
 }
 
 func newMetrics(reg prometheus.Registerer) (*metrics, error) {
@@ -34,9 +33,11 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 		refused:   gauge("refused_resources", "Number of resources that Envoy currently rejects."),
 		pending:   gauge("pending_resources", "Resources that Envoy accepted and that are still warming."),
 		lastGood:  gauge("last_good_bytes", "Size of the last known good configuration file, in bytes."),
-		expiry:    gauge("mesh_certificate_expiry_timestamp_seconds", "Unix time at which Envoy's first mesh certificate from the built-in CA expires, or +Inf if none is known."),
+		expiry: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "aether_xds_mesh_certificate_expiry_timestamp_seconds",
+			Help: "Unix time at which Envoy's first mesh certificate from the built-in CA expires. Absent if none is known.",
+		}, nil),
 	}
-	m.setExpiry(time.Time{})
 	if reg == nil {
 		return m, nil
 	}
@@ -48,11 +49,12 @@ func newMetrics(reg prometheus.Registerer) (*metrics, error) {
 	return m, nil
 }
 
-// setExpiry exports when the first mesh certificate expires. The zero time means that there is none.
+// setExpiry exports when the first mesh certificate expires. The zero time removes the series. +Inf would become a
+// string in OTLP's JSON, which consumers that expect numbers reject.
 func (m *metrics) setExpiry(at time.Time) {
-	seconds := math.Inf(1)
-	if !at.IsZero() {
-		seconds = float64(at.Unix())
+	if at.IsZero() {
+		m.expiry.Reset()
+		return
 	}
-	m.expiry.Set(seconds)
+	m.expiry.WithLabelValues().Set(float64(at.Unix()))
 }

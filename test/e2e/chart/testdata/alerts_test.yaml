@@ -22,7 +22,7 @@ tests:
       - {series: 'up{release_namespace="other", job="aether-controller", pod="c"}', values: 1x50}
       - {series: 'aether_agent_svid_earliest_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-agent", pod="old"}', values: 46800x20 stale}
       - {series: 'aether_xds_mesh_certificate_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-shared-proxy", pod="p"}', values: 50400x30 stale}
-      - {series: 'aether_xds_mesh_certificate_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-agent", pod="idle"}', values: Inf+0x50}
+      - {series: 'aether_agent_svid_earliest_expiry_timestamp_seconds{release_namespace="aether-system", job="aether-agent", pod="idle"}', values: Inf+0x50}
     promql_expr_test:
       - expr: 'count(ALERTS{alertname="AetherMeshCertificatesNotRenewed", alertstate="firing"})'
         eval_time: 13m
