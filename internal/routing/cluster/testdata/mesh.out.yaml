@@ -123,9 +123,9 @@ upstreamBindConfig:
     name: "18"
 upstreamConnectionOptions:
   tcpKeepalive:
-    keepaliveInterval: 10
-    keepaliveProbes: 3
-    keepaliveTime: 60
+    keepaliveInterval: 4
+    keepaliveProbes: 4
+    keepaliveTime: 10
 ---
 '@type': type.googleapis.com/envoy.config.cluster.v3.Cluster
 circuitBreakers:
@@ -255,9 +255,9 @@ upstreamBindConfig:
     name: "18"
 upstreamConnectionOptions:
   tcpKeepalive:
-    keepaliveInterval: 10
-    keepaliveProbes: 3
-    keepaliveTime: 60
+    keepaliveInterval: 4
+    keepaliveProbes: 4
+    keepaliveTime: 10
 ---
 '@type': type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment
 clusterName: shop/ipv6/80|mesh-6fa46186c90f2ecd
