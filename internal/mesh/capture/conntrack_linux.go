@@ -89,13 +89,42 @@ func (c *conn) releaseFlows() (released bool, err error) {
 			if released = false; !isEnvoys && f.ProtoInfo.TCP.State < nl.TCP_CONNTRACK_TIME_WAIT {
 				continue
 			}
-			if err := tracking.Delete(conntrack.Flow{TupleOrig: f.TupleOrig, TupleReply: f.TupleReply}); err != nil && !errors.Is(err, unix.ENOENT) {
+			if err := deleteFlow(tracking, f); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
 	return released, err
+}
+
+// forgetResetFlows deletes the entries of redirected connections that were reset, as by an Envoy that was killed. For 10 s,
+// the kernel would send a new connection with the same ports to that Envoy's slot.
+func (c *conn) forgetResetFlows() error {
+	return withTracking(c.namespace, func(tracking *conntrack.Conn) error {
+		flows, err := tracking.Dump(nil)
+		if err != nil {
+			return err
+		}
+		for _, f := range flows {
+			if f.ProtoInfo.TCP == nil || f.ProtoInfo.TCP.State != nl.TCP_CONNTRACK_CLOSE || !f.Status.DstNAT() {
+				continue
+			}
+			if err := deleteFlow(tracking, f); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// deleteFlow succeeds if the entry has already expired.
+func deleteFlow(tracking *conntrack.Conn, f conntrack.Flow) error {
+	err := tracking.Delete(conntrack.Flow{TupleOrig: f.TupleOrig, TupleReply: f.TupleReply})
+	if errors.Is(err, unix.ENOENT) {
+		return nil
+	}
+	return err
 }
 
 // hasChangedPort reports whether only the source port of a TCP connection is translated. The pod's own masquerading

@@ -20,6 +20,7 @@ func (*conn) addReturnRoutes(bool) error           { return errors.ErrUnsupporte
 func (*conn) prepare() error                       { return errors.ErrUnsupported }
 func (*conn) undisturbed() (bool, error)           { return false, errors.ErrUnsupported }
 func (*conn) releaseFlows() (bool, error)          { return false, errors.ErrUnsupported }
+func (*conn) forgetResetFlows() error              { return errors.ErrUnsupported }
 func (*conn) readRefusals() (Refusals, error)      { return Refusals{}, errors.ErrUnsupported }
 func (*conn) forgetCallers() error                 { return errors.ErrUnsupported }
 func (*conn) delete() error                        { return errors.ErrUnsupported }

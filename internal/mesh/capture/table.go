@@ -103,7 +103,11 @@ func (t *Table) Repair(r Rules) (differed bool, err error) {
 		// Rules are compared by their comments. Another version may have written different
 		// expressions under the same comments, so adoption replaces the rules.
 		have.hasRules = have.hasRules && t.applied != nil
-		return c.write(have, want)
+		err = c.write(have, want)
+		if err != nil || !have.exists || have.slot == want.slot {
+			return err
+		}
+		return c.forgetResetFlows()
 	})
 	if err == nil {
 		t.applied, t.confirmed = &want, !differed
