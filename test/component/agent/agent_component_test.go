@@ -289,10 +289,8 @@ func (r *rig) agentRestart(t *testing.T) {
 	must.NoError(t, os.Remove(invalid))
 }
 
-// damagedStores does not sustain requests. Without Envoy's store, the agent captures destinations only once Envoy has
-// accepted them again.
 func (r *rig) damagedStores(t *testing.T) {
-	stop := r.sustain(t, func() error { return strict(r.web) })
+	stop := r.sustain(t, func() error { return strict(r.web) }, r.meshed)
 	r.stopServers()
 	for _, stores := range []string{"last-good", "*/last-good"} { // Envoy's, and then also those of the streams
 		r.stopAgent()

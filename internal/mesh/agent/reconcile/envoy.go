@@ -136,7 +136,9 @@ func (r *Reconciler) configureEnvoy(ctx context.Context, now time.Time) time.Tim
 		r.sent = append(r.sent, sentRevision{r.mesh.Revision, r.serial})
 	}
 	next := deadline{again}
-	next.add(r.updateSets(now))
+	if r.loaded || r.inherited { // until then, the sets lack destinations that the pods' tables may have
+		next.add(r.updateSets(now))
+	}
 	return next.at
 }
 
@@ -147,10 +149,11 @@ func (r *Reconciler) configureEnvoy(ctx context.Context, now time.Time) time.Tim
 // the budget. The test ignores clusters, since a connection waits for one that Envoy lacks.
 func (r *Reconciler) inherit() func([]resource.Name) bool {
 	held := r.c.Envoy.Held().Resources
+	r.inherited = len(held) > 0
 	r.planner.Retain(held)
 	names := resource.NamesOf(held...)
 	return func(needs []resource.Name) bool {
-		return len(held) > 0 && !slices.ContainsFunc(needs, func(n resource.Name) bool {
+		return r.inherited && !slices.ContainsFunc(needs, func(n resource.Name) bool {
 			_, found := slices.BinarySearchFunc(names, n, resource.Name.Compare)
 			return !found && n.TypeURL != envoy.ClusterType && n.TypeURL != envoy.EndpointType
 		})

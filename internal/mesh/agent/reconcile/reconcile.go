@@ -105,6 +105,7 @@ type Reconciler struct {
 	serial    uint64                     // the update that includes the whole plan
 	first     uint64                     // the update that carries the first plan
 	loaded    bool                       // Envoy has answered that update, so the sets are complete
+	inherited bool                       // an earlier process left resources in Envoy, so the sets are complete from the start
 	listeners map[string]bool            // sandboxes in the plan
 	svids     map[string]*svidstore.SVID // SVIDs in the plan
 	sent      []sentRevision             // Mesh revisions that Envoy has not answered, oldest first
