@@ -115,7 +115,9 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 	queries := monitoring.DashboardQueries(t, rendered)
 	for _, rule := range monitoring.Rules(t, rendered) {
 		// This test's cluster has no etcd backend, dedicated Gateway or meshed pod, so their metrics have no series.
-		if !slices.Contains([]string{"AetherMultiClusterDegraded", "AetherDedicatedGatewayDown", "AetherNodeWithoutAgent"}, rule.Alert) {
+		// make install-test checks the last three with real pods.
+		omitted := []string{"AetherMultiClusterDegraded", "AetherDedicatedGatewayDown", "AetherNodeWithoutAgent", "AetherMeshCertificatesNotRenewed"}
+		if !slices.Contains(omitted, rule.Alert) {
 			queries = append(queries, rule.Expr)
 		}
 	}
