@@ -51,7 +51,9 @@ func (r *rig) checkMonitoring() {
 	sendRequests := r.deployApplications()
 	r.await("all five jobs are scraped, and no alert is pending or firing", func() error {
 		alerts, err := p.query("ALERTS")
-		return errors.Join(err, p.hasData("count(min by (job) (up) == 1) == 5"), wait.Expect(len(alerts) == 0, "active: %s", alerts))
+		// A rate needs a sample from before the next change, of the replica that happens to serve the proxies.
+		bothControllers := `count(up{job="aether-controller"} == 1) == 2`
+		return errors.Join(err, p.hasData("count(min by (job) (up) == 1) == 5", bothControllers), wait.Expect(len(alerts) == 0, "active: %s", alerts))
 	})
 
 	r.Apply(fixture.Route("rejected", fixture.RejectedMatch)) // for the panel of NACKs
