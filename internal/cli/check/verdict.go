@@ -22,7 +22,7 @@ type verdict struct {
 	inapplicable bool
 	findings     []*finding
 	unknown      []string // why parts of the check could not run
-	optional     bool     // what is unknown leaves the report complete
+	optional     bool     // the report stays complete even if this check cannot run
 	unverified   string   // why the check had nothing to observe, which an earlier failure may explain
 }
 

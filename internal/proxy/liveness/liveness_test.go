@@ -13,7 +13,7 @@ func TestOnlySustainedSilenceMeansFrozen(t *testing.T) {
 	for name, tt := range map[string]struct {
 		dialErr              error
 		silence, after       time.Duration // Envoy is silent at first, and then answers
-		delay                time.Duration // of each answer
+		delay                time.Duration // how long each answer takes
 		unresponsive, frozen bool
 	}{
 		"answering":       {after: time.Minute},
